@@ -85,18 +85,16 @@ void Judge::recovered(Machine& machine, const core::LogState& state, const std::
 }
 
 void Judge::note_fetch(const core::Request& request) {
-  if (!forwarder_ || request.api_key != messages::FetchRequest::api_key || controller_in(request.client_id) != 0)
-    return;
-  Arena arena;
+  if (request.api_key != messages::FetchRequest::api_key || controller_in(request.client_id) != 0) return;
+  arena_.reset();
   messages::FetchRequest fetch;
   Reader reader(request.body);
-  if (!decode(reader, request.api_version, arena, fetch) || fetch.topics.empty() || fetch.topics[0].partitions.empty())
+  if (!decode(reader, request.api_version, arena_, fetch) || fetch.topics.empty() || fetch.topics[0].partitions.empty())
     return;
-  const auto [broker, committed] = *forwarder_;
   const NodeId replica = core::raft::replica_id_of(fetch, request.api_version);
-  if ((replica == broker || replica == core::alias_of(broker)) &&
-      fetch.topics[0].partitions[0].fetch_offset > committed)
-    forwarder_.reset();
+  const NodeId owner = core::node_with_alias(replica);
+  Offset& fetched = fetched_[owner == no_node ? replica : owner];
+  fetched = std::max(fetched, fetch.topics[0].partitions[0].fetch_offset);
 }
 
 void Judge::note_request(Machine& machine, Seen& seen, const core::Request& request) {

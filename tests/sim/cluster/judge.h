@@ -58,11 +58,8 @@ class Judge : public MachineWatch {
   // A crash has interrupted the recovery of the controller's log.
   void recovery_interrupted(Id id) { seen_[id].recovery_interrupted = true; }
 
-  // This broker forwards a change. It has fetched that change at the earliest when it has a record that is committed
-  // later.
-  void forwards(NodeId broker) { forwarder_ = {broker, Offset{oracle_.log().end()}}; }
-  bool forwarder_has_fetched() const { return !forwarder_; }
-
+  // The highest offset from which this broker has asked a controller for records.
+  Offset fetched(NodeId broker) { return fetched_[broker]; }
   // Whether the lease of this broker has ever expired, or it was reported as crashed.
   bool has_expired(const core::BrokerIncarnation& broker) const { return expired_.contains(broker); }
   // The epoch of the last committed batch.
@@ -176,7 +173,8 @@ class Judge : public MachineWatch {
   BrokerView committed_;
   core::InvariantHistory history_;  // gets each new image from the first follower that has it
   Offset newest_image_ = no_offset;
-  std::optional<std::pair<NodeId, Offset>> forwarder_;  // and the committed end when it forwarded
+  std::map<NodeId, Offset> fetched_;
+  Arena arena_;
   std::map<Id, Seen> seen_;
   std::map<Id, DiskView> disks_;
   std::int64_t voters_changed_ns_ = 0;

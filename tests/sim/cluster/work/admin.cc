@@ -116,9 +116,9 @@ void Admin::send(std::int16_t api_key, std::int16_t version, Buffer body, std::f
   sent_ns_ = clock_.now_ns();
   if (!is_forwarded_) return connections_.send(0, frame);
   const auto& brokers = fresh_.image().cluster().brokers();
-  const NodeId broker = std::next(brokers.begin(), requests_ % std::ssize(brokers))->first;
-  judge_.forwards(broker);
-  connections_.send(0, in_envelope(frame, broker, user_, requests_));
+  forwarder_ = std::next(brokers.begin(), requests_ % std::ssize(brokers))->first;
+  committed_when_sent_ = Offset{judge_.oracle().log().end()};
+  connections_.send(0, in_envelope(frame, forwarder_, user_, requests_));
 }
 
 void Admin::received(Bytes frame) {
@@ -155,7 +155,7 @@ void Admin::answered(ErrorCode error) {
   if (error == ErrorCode::none && is_forwarded_ &&
       clock_.now_ns() - sent_ns_ < ms_to_ns(core::NodeConfig{}.linger_ms) * 4 / 5) {
     story_.count("C31");
-    if (!judge_.forwarder_has_fetched())
+    if (judge_.fetched(forwarder_) <= committed_when_sent_)
       judge_.report("C31: a forwarded change is answered before the linger, although its broker has not fetched it");
   }
   if (error == ErrorCode::none) judge_.oracle().acknowledged(as_bytes(mark_));

@@ -102,6 +102,8 @@ class Admin {
   std::int16_t api_key_ = 0;
   std::int16_t version_ = 0;
   bool is_forwarded_ = false;
+  NodeId forwarder_ = no_node;
+  Offset committed_when_sent_ = no_offset;
   std::string_view user_;  // if not empty, the request must be forwarded for this user
   std::string mark_;       // unique text in the records of the request; empty: none
   std::int64_t sent_ns_ = 0;
