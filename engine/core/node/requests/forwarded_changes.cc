@@ -2,7 +2,6 @@
 #include "engine/core/node/requests/forwarded_changes.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <iterator>
 #include <utility>
 
@@ -21,9 +20,10 @@ constexpr std::int64_t delays_valid_ns = ms_to_ns(10'000);
 
 }  // namespace
 
-// On a quiet machine, this is 6.25 ms for one replica, and 2.5 ms for each further one.
-std::int64_t BrokerWork::Delays::work_ns(std::int64_t replicas) const {
-  return (3 + 2 * replicas) * (1'250'000 + slowness_ns * 3 / 2);
+// A broker that needs long for a fetch needs long for a log too. With a steady delay of 0.5 ms, this is 6.5 ms for one
+// replica, and 2.6 ms for each further one. A deletion takes half of that for each further one.
+std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained) const {
+  return (gained > 0 ? 3 + 2 * gained : 4 - gained) * (800'000 + least_ns + slowness_ns * 3 / 2);
 }
 
 std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
@@ -39,10 +39,11 @@ void BrokerWork::follow(const NodeState& node, MonoTime now) {
   for (auto at = brokers_.begin(); at != brokers_.end();) {
     auto& [id, broker] = *at;
     const auto replicas = static_cast<std::int64_t>(indexes.broker(id).replica.size());
-    if (const std::int64_t changed = std::abs(replicas - std::exchange(broker.replicas, replicas)); changed > 0) {
+    if (const std::int64_t gained = replicas - std::exchange(broker.replicas, replicas); gained != 0) {
       const Delays delays = broker.delays.at(now);
-      broker.free_at = std::min(std::max(broker.free_at, now) + delays.work_ns(changed),
-                                now + delays.longest_wait_ns(ms_to_ns(node.config.linger_ms)));
+      // The next request comes a little later, and must still be able to wait for the longest time.
+      broker.free_at = std::min(std::max(broker.free_at, now) + delays.work_ns(gained),
+                                now + 2 * delays.longest_wait_ns(ms_to_ns(node.config.linger_ms)));
     }
     at = replicas == 0 && node.image.cluster().broker(id) == nullptr ? brokers_.erase(at) : std::next(at);
   }

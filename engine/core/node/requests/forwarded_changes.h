@@ -44,15 +44,15 @@ class BrokerWork {
   Forwarder forwarder_of(const NodeState& node, const RequestContext& envelope) const;
 
  private:
-  // The least delay comes from the network. The rest shows how long the broker's threads wait for a core.
+  // The least delay comes from the network and the speed of the broker's cores. The rest shows how long its threads
+  // wait for a core. Without recent delays, the first values give a broker the whole linger.
   struct Delays {
     std::int64_t least_ns = INT32_MAX;
-    // The moving average of that rest. With this first value, a small topic gets as much time as under Java.
-    std::int64_t slowness_ns = ms_to_ns(1);
+    std::int64_t slowness_ns = ms_to_ns(1);  // the moving average of that rest
     MonoTime valid_until{INT64_MIN};
 
     Delays at(MonoTime now) const { return now < valid_until ? *this : Delays{}; }
-    std::int64_t work_ns(std::int64_t replicas) const;
+    std::int64_t work_ns(std::int64_t gained) const;  // negative for lost replicas
     std::int64_t longest_wait_ns(std::int64_t linger_ns) const;
   };
   struct Broker {

@@ -16,7 +16,7 @@
 namespace hayward::core {
 namespace {
 
-constexpr std::int64_t linger_ms = 25, apply_ms = 1, three_replicas_ms = 12;
+constexpr std::int64_t linger_ms = 25, apply_ms = 1, three_replicas_ms = 8, three_deleted_ms = 6;
 constexpr std::int32_t forwarder = 2, other = 3;
 
 class ForwardedChanges : public BrokerSlices {
@@ -160,7 +160,7 @@ TEST_F(ForwardedChanges, AChangeWaitsForTheReplicasThatItsBrokerHasJustGotOrLost
   deletion.topics.push_back(arena, {.name = "first"});
   machine.asked<DeleteTopicsResponse>(deletion);
   forward(topic("fourth"));
-  EXPECT_EQ(ms_until_exists("fourth"), three_replicas_ms);
+  EXPECT_EQ(ms_until_exists("fourth"), three_deleted_ms);
 }
 
 TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
@@ -176,13 +176,13 @@ TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
   EXPECT_EQ(ms_until_answered(), apply_ms);
 }
 
-TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreTimeButADistantOneDoesNot) {
+TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreThanTheLingerButADistantOneDoesNot) {
   forward_many(forwarder, 20, 20);
   EXPECT_EQ(wait_after_three_replicas(forwarder), 4 * linger_ms);
   machine.advance_time_ms(10'000);
   EXPECT_EQ(wait_after_three_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
   forward_many(forwarder, 20);
-  EXPECT_EQ(wait_after_three_replicas(forwarder), three_replicas_ms);
+  EXPECT_EQ(wait_after_three_replicas(forwarder), linger_ms);
 }
 
 TEST_F(ForwardedChanges, TheBrokerOfJavasCombinedNodeWaitsOnlyAfterTheCommit) {
