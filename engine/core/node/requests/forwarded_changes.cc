@@ -27,7 +27,7 @@ std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained) const {
 }
 
 std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
-  return std::clamp(14 * slowness_ns, linger_ns, 4 * linger_ns);
+  return std::clamp(14 * slowness_ns, linger_ns, 2 * linger_ns);
 }
 
 void BrokerWork::follow(const NodeState& node, MonoTime now) {

@@ -9,7 +9,7 @@
 //   would repeat the request, and the client would get an error for its own change.
 //
 // A request that changes nothing never waits. Each wait ends after controller.quorum.append.linger.ms, except the
-// second one on an overloaded machine, where Java's commits take several times as long too.
+// second one on an overloaded machine, where Java's commits take longer too.
 // Runs on shard 0.
 #pragma once
 

@@ -178,7 +178,7 @@ TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
 
 TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreThanTheLingerButADistantOneDoesNot) {
   forward_many(forwarder, 20, 20);
-  EXPECT_EQ(wait_after_three_replicas(forwarder), 4 * linger_ms);
+  EXPECT_EQ(wait_after_three_replicas(forwarder), 2 * linger_ms);
   machine.advance_time_ms(10'000);
   EXPECT_EQ(wait_after_three_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
   forward_many(forwarder, 20);
