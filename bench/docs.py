@@ -30,7 +30,7 @@ HEADLINES = (
      "crash.producer_s"),
     ("The same in a small cluster", f"{applications.SMALL}, {THREE_VOTERS}", " s", "applications", "small-crash", "crash.producer_s"),
     ("The next commit after the active controller is killed", "3 controllers, Java not warm", " s", "failover", "kill", "commit_s"),
-    ("Latency of CreateTopics, p50", "3 controllers, 1 client, mTLS", " ms", "requests", "changes", "create_one.p50_ms"),
+    ("A change of a config through a broker, with its read", "3 controllers, 1 real broker, 1 client", " ms", "applications", "changes", "config.ms"),
     ("5,000 brokers start at once, until all are unfenced", "1 controller that has just started, simulated brokers, mTLS", " s",
      "scale", "cold-tls", "unfenced_s"),
     ("A controller's start, until it is active", "1 controller", " s", "scale", "start", "start_s"),
