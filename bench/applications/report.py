@@ -1,6 +1,7 @@
 """The tables and the plot of this benchmark."""
 import functools
 import math
+from collections.abc import Callable
 
 from bench.common import svg, tables
 from bench.common.controllers import NAMES
@@ -11,9 +12,9 @@ CLIENTS = {"producer": "Java's producer", "librdkafka": "librdkafka", "consumer"
 PHASES = {"detection": "the detection", "commit": "the commit", "brokers": "the brokers", "retries": "retries"}
 LARGE, SMALL = "1,500 partitions, heap of 6 GB", "6 partitions, heap of 1 GB"
 BOTH = ("hayward", "java")
-CHANGES = {"config": "a topic's config", "acl": "an ACL", "quota": "a quota", "password": "a SCRAM user", "together": "quotas of eight clients together",
-           "admin": "an ACL, by Java's admin client", "paused": "a topic after a pause", "topic": "topics in a row", "deletion": "deletions in a row",
-           "elsewhere": "an ACL, read at another broker"}
+CHANGES = {"config": "a topic's config", "acl": "an ACL", "quota": "a quota", "password": "a SCRAM user",
+           "together": "quotas of eight clients together", "admin": "an ACL, by Java's admin client", "paused": "a topic after a pause",
+           "topic": "topics in a row", "deletion": "deletions in a row", "elsewhere": "an ACL, read at another broker"}
 LAYOUTS = {"changes-busy": "busy", "changes-crowd": "200 more brokers", "changes-combined": "combined", "changes-combined-busy": "combined and busy"}
 
 
@@ -68,7 +69,7 @@ def own_errors(parts: Parts) -> str:
 
 
 KILLS = [(f"`kill -9`: {LARGE}", "crash", "crash"), (f"`kill -9`: {SMALL}", "small-crash", "crash")]
-TABLES = {
+TABLES: dict[str, Callable[[Parts], str]] = {
     "changes": changes, "changes-elsewhere": changes_elsewhere, "changes-kills": own_errors,
     "crash": functools.partial(by_event, CLIENTS, [*KILLS, (f"at rest: {LARGE}", "crash", "rest")]),
     "phases": functools.partial(by_event, PHASES, KILLS),
