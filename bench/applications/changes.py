@@ -11,8 +11,9 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
+from bench.applications.combined import Note
 from bench.common import controllers
 from bench.common.crash_trial import KAFKA_DEFAULTS
 from tests.harness import kafka_jars, own_writes, wire
@@ -22,7 +23,6 @@ from tests.harness.login import Connection
 from tests.harness.processes import HAYWARD, Broker, wait_until
 from tests.harness.quorum import Quorum
 
-Note = Callable[[dict[str, float]], None]
 PAUSE_S = 0.05
 CLIENTS = 8
 BUSY_PROGRAMS = 8

@@ -29,7 +29,7 @@ def disturb_combined(session: Session, part: Part, kind: str, cluster: Cluster) 
     combined.measure(kind, cluster, 1 if session.options.tiny else 3, functools.partial(part.note, kind))
 
 
-def change(work: Callable[[str, Cluster, bool, changes.Note], None], session: Session, part: Part, kind: str, cluster: Cluster) -> None:
+def change(work: Callable[[str, Cluster, bool, combined.Note], None], session: Session, part: Part, kind: str, cluster: Cluster) -> None:
     work(kind, cluster, session.options.tiny, functools.partial(part.note, kind))
 
 
