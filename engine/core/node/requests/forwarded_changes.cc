@@ -17,17 +17,20 @@ namespace {
 constexpr std::int64_t apply_ns = ms_to_ns(1);
 // Older delays say nothing about the load of the broker's machine.
 constexpr std::int64_t delays_valid_ns = ms_to_ns(10'000);
+// A longer backlog makes reads stale under Java too, so further changes need not wait for it.
+constexpr std::int64_t longest_backlog_ns = ms_to_ns(100);
 
 }  // namespace
 
 // A broker that needs long for a fetch needs long for a log too. With a steady delay of 0.5 ms, this is 6.5 ms for one
 // replica, and 2.6 ms for each further one. A deletion takes half of that for each further one.
 std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained) const {
-  return (gained > 0 ? 3 + 2 * gained : 4 - gained) * (800'000 + least_ns + slowness_ns * 3 / 2);
+  return (gained > 0 ? 3 + 2 * gained : 4 - gained) * (800'000 + least_ns + slowness_ns);
 }
 
+// Java's linger is followed by a commit, which an overloaded machine slows down by at least this much.
 std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
-  return std::clamp(14 * slowness_ns, linger_ns, 2 * linger_ns);
+  return linger_ns + std::min(2 * slowness_ns, linger_ns);
 }
 
 void BrokerWork::follow(const NodeState& node, MonoTime now) {
@@ -40,10 +43,8 @@ void BrokerWork::follow(const NodeState& node, MonoTime now) {
     auto& [id, broker] = *at;
     const auto replicas = static_cast<std::int64_t>(indexes.broker(id).replica.size());
     if (const std::int64_t gained = replicas - std::exchange(broker.replicas, replicas); gained != 0) {
-      const Delays delays = broker.delays.at(now);
-      // The next request comes a little later, and must still be able to wait for the longest time.
-      broker.free_at = std::min(std::max(broker.free_at, now) + delays.work_ns(gained),
-                                now + 2 * delays.longest_wait_ns(ms_to_ns(node.config.linger_ms)));
+      const std::int64_t work_ns = broker.delays.at(now).work_ns(gained);
+      broker.free_at = std::min(std::max(broker.free_at, now) + work_ns, now + longest_backlog_ns);
     }
     at = replicas == 0 && node.image.cluster().broker(id) == nullptr ? brokers_.erase(at) : std::next(at);
   }

@@ -9,6 +9,7 @@
 #include "schemas/messages/envelope_request.h"
 #include "schemas/messages/envelope_response.h"
 #include "schemas/messages/fetch_request.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/messages/list_partition_reassignments_request.h"
 #include "tests/unit/engine/core/node/broker_slices.h"
 #include "tests/unit/engine/core/node/envelope.h"
@@ -214,6 +215,18 @@ TEST_F(ForwardedChanges, AShortTimeoutMovesTheWaitBehindTheCommit) {
   EXPECT_EQ(ms_until_exists("hurried"), 0);
   fetch(NodeId{forwarder});
   EXPECT_EQ(ms_until_answered(), three_replicas_ms + apply_ms);
+}
+
+TEST_F(ForwardedChanges, ARequestWithALoggerIsDecidedOnlyOnce) {
+  create_topic("t", 3, {forwarder});
+  IncrementalAlterConfigsRequest request;
+  request.resources.push_back(arena, {.resource_type = 2, .resource_name = "t"})
+      .configs.push_back(arena, {.name = "retention.ms", .value = "1000"});
+  request.resources.push_back(arena, {.resource_type = 8, .resource_name = "1"})
+      .configs.push_back(arena, {.name = "root", .value = "DEBUG"});
+  const Offset before = machine.disk.end();
+  forward(request);
+  EXPECT_GT(machine.disk.end(), before);
 }
 
 TEST_F(ForwardedChanges, ARequestThatHasWaitedIsChargedOnce) {
