@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from tests.harness import commands, kafka_jars
+from tests.harness import commands, kafka_jars, wire
 from tests.harness.combined import CombinedNode, CombinedNodes
 from tests.harness.identity_provider import IdentityProvider, SigningKey, oauth_settings
 from tests.harness.processes import CLUSTER_ID, HAYWARD, free_port, wait_until, write_properties
@@ -116,7 +116,9 @@ def test_the_voter_stays_when_kafka_stops_its_broker(cluster, kind):
         node.configure({"metadata.log.dir": node.data, "log.dirs": f"{node.folder}/first,{node.folder}/second"})
     nodes = CombinedNodes(cluster, [kind] * 2, prepare=add_disk, settings={"log.dir.failure.timeout.ms": 1000, "controlled.shutdown.enable": "false"})
     node, topic = nodes.nodes[1], nodes.write((1,))
-    nodes.kill(2)  # no controller can confirm the failure now
+    nodes.kill(2)
+    # The broker takes the response to an earlier heartbeat for a confirmation of the failure, so no controller may answer any more.
+    wait_until("no node leads", lambda: wire.described(wire.ask(node.controller_port, wire.describe_quorum(), 60))["error"] != wire.NONE, 60, 0.1)
     disk = next(node.folder.glob(f"*/{topic}-0")).parent
     disk.rename(node.folder / "failed")
     disk.touch()
