@@ -36,9 +36,14 @@ class Layout:
     model_brokers: int = 0
 
 
+def start_broker(cluster: Cluster, quorum: Quorum, node: int) -> Broker:
+    broker: Broker = cluster.broker(quorum, node, settings={**KAFKA_DEFAULTS, **own_writes.OPEN, **quorum.quorum_properties})
+    return broker
+
+
 def start_dedicated(kind: str, cluster: Cluster) -> tuple[Quorum, Broker]:
     quorum = Quorum(cluster, cluster.jvm, [kind] * 3, settings=own_writes.OPEN)
-    return quorum, cluster.broker(quorum, settings={**KAFKA_DEFAULTS, **own_writes.OPEN, **quorum.quorum_properties})
+    return quorum, start_broker(cluster, quorum, 1)
 
 
 def start(kind: str, cluster: Cluster, layout: Layout, cleanup: contextlib.ExitStack) -> list[Broker]:
@@ -51,9 +56,10 @@ def start(kind: str, cluster: Cluster, layout: Layout, cleanup: contextlib.ExitS
         quorum, broker = start_dedicated(kind, cluster)
         brokers = [broker]
         if count := layout.model_brokers:
+            brokers.append(start_broker(cluster, quorum, 2))
             run_beside(HAYWARD, "load", "--controller", quorum.bootstrap, "--quiet", "--allow-real-brokers", "--phases", "register,unfence,steady",
                        "--brokers", count, "--observers", count, "--rate", count // 2, "--duration", 1800)
-            wait_until("the model brokers fetch", lambda: len((quorum.describe() or {}).get("observers", ())) > count, 60)
+            wait_until("the model brokers fetch", lambda: len((quorum.describe() or {}).get("observers", ())) >= count + len(brokers), 60)
     for _ in range(BUSY_PROGRAMS * layout.is_busy):
         run_beside(sys.executable, "-c", "while True: pass")
     return brokers
@@ -98,7 +104,7 @@ def rows(brokers: list[Broker], prefix: str, count: int) -> Iterator[tuple[str, 
         yield row, in_a_row(change, names("a"), first, first)
     yield "paused", in_a_row(topic, names("b", count // 2), first, first, PAUSE_S)
     if len(brokers) > 1:
-        yield "elsewhere", in_a_row(own_writes.ACL, names("b"), first, brokers[1])
+        yield "elsewhere", in_a_row(own_writes.CONFIG, names("b", count // 2), first, brokers[1])
     yield "together", together(names("b", count // 4), first)
 
 

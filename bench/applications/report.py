@@ -14,7 +14,7 @@ LARGE, SMALL = "1,500 partitions, heap of 6 GB", "6 partitions, heap of 1 GB"
 BOTH = ("hayward", "java")
 CHANGES = {"config": "a topic's config", "acl": "an ACL", "quota": "a quota", "password": "a SCRAM user",
            "together": "quotas of eight clients together", "admin": "an ACL, by Java's admin client", "paused": "a topic after a pause",
-           "topic": "topics in a row", "deletion": "deletions in a row", "elsewhere": "an ACL, read at another broker"}
+           "topic": "topics in a row", "deletion": "deletions in a row", "elsewhere": "a config, read at another broker"}
 LAYOUTS = {"changes-busy": "busy", "changes-crowd": "200 more brokers", "changes-combined": "combined", "changes-combined-busy": "combined and busy"}
 
 
