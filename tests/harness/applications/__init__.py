@@ -29,7 +29,8 @@ from tests.harness.other_systems import cached, run
 from tests.tidy.actionlint import download
 
 SOURCES = pathlib.Path(__file__).parent
-# Debian's Go is too old for these libraries. For each kind of processor: the folder of conda-forge, the package, and its SHA-256.
+# Debian's Go is too old for these libraries. This one fetches the release that go.mod requires.
+# For each kind of processor: the folder of conda-forge, the package, and its SHA-256.
 GO = {"x86_64": ("linux-64", "go-1.26.3-h1a1113d_0", "79ca91d63d14f0eb151a6e3e199b880e277e8485083f7001321b6c3178f877da")}
 
 
@@ -79,7 +80,7 @@ def go_compiler():
 
 def go(library):
     def build(folder):
-        variables = {**os.environ, "CGO_ENABLED": "0", "GOROOT": "", "GOFLAGS": "-buildvcs=false -modcacherw",
+        variables = {**os.environ, "CGO_ENABLED": "0", "GOROOT": "", "GOTOOLCHAIN": "auto", "GOFLAGS": "-buildvcs=false -modcacherw",
                      "GOPATH": str(kafka_jars.cache_dir() / "go"), "GOCACHE": str(kafka_jars.cache_dir() / "go/built")}
         run(go_compiler(), "build", "-o", folder / "application", cwd=SOURCES / library, env=variables)
     return [str(built(library, build) / "application")]
