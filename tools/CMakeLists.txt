@@ -68,6 +68,12 @@ target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
   hayward_process hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
   $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
+# The archive, the image and the Debian package use Debian's C++ library, which is too old for a compiler from elsewhere.
+# Debian's own libraries load theirs, so the program keeps the symbols of its copy to itself.
+execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-file-name=libstdc++.a OUTPUT_VARIABLE cxx_library OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND EXISTS "${cxx_library}" AND NOT cxx_library MATCHES "^/usr/lib/")
+  target_link_options(hayward PRIVATE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
+endif()
 hayward_compile_as(hayward rare)
 set_target_properties(hayward PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 
