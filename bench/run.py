@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares Hayward with Java's controller on this machine. bench/README.md describes the benchmarks.
 
     bench/run.py requests --only curve      the latency curve of heartbeats
@@ -9,6 +9,7 @@
 A run prints its tables, and writes the samples and the plots to --out. Its exit code is 1 if a measurement has failed."""
 import argparse
 import importlib
+import os
 import pathlib
 import resource
 import signal
@@ -16,6 +17,10 @@ import sys
 import tempfile
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+# Some benchmarks need the libraries that `tools/build.sh bench` installs.
+VENV = pathlib.Path(sys.path[0], ".venv")
+if __name__ == "__main__" and VENV.exists() and not VENV.samefile(sys.prefix):
+    os.execl(VENV / "bin/python3", VENV / "bin/python3", *sys.argv)
 
 from bench import docs  # noqa: E402
 from bench.common import controllers, results  # noqa: E402

@@ -7,7 +7,7 @@ elseif(HAYWARD_SANITIZE)
 else()
   set(HAYWARD_STAGE unit)
 endif()
-find_program(HAYWARD_PYTHON python3 HINTS /usr/bin REQUIRED)  # Debian's packages install pytest for this Python
+find_program(HAYWARD_PYTHON python3 HINTS "${PROJECT_SOURCE_DIR}/.venv/bin" NO_CACHE REQUIRED)  # see tools/install_dependencies.sh
 
 # hayward_add_test(NAME LABELS label... COMMAND word... [ENVIRONMENT name=value...] [PROPERTIES name value...]).
 # If the command needs a program of the build, NAME is that program's name, or begins with it and a dot. In the command, <REPORT>

@@ -3,6 +3,7 @@
 # and run Hayward. `demo` adds what real brokers need, `quick` what the quick form of the tests needs, and `test` what all
 # tests need. `bench` is for the benchmarks. `arm64` adds the cross compiler and the emulator for the builds for arm64.
 # `package` adds a JDK, which the archive, the Debian package and the image need for hayward.jar. `arm64` includes it.
+# `quick`, `bench` and `test` also install the libraries of tests/requirements.txt into .venv, for the python3 in the PATH.
 # If all packages are installed, the script does nothing and needs neither root nor a network.
 set -euo pipefail
 "$(dirname "$0")/check_system.sh"
@@ -16,12 +17,11 @@ jdk=()
 has_jdk() { [[ $(javac -version 2>&1) =~ javac\ ([0-9]+) ]] && ((BASH_REMATCH[1] >= 17)); }
 [[ ${1:-build} == build ]] || has_jdk || jdk=(default-jdk-headless)
 demo=(maven kcat "${jdk[@]}")
-quick=(lld-19 libgtest-dev libbenchmark-dev python3-pytest python3-pytest-xdist python3-cryptography python3-fusepy python3-yaml
-       "${demo[@]}")
-bench=(iproute2 iptables haproxy python3-confluent-kafka)
-test=(clang-19 clang-format-19 libclang-rt-19-dev python3-autopep8 openssl procps strace krb5-kdc krb5-admin-server podman runc
-      "${bench[@]}" prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev flake8 mypy shellcheck
-      zsh groff-base logrotate lintian zstd checkstyle python3-pip librdkafka-dev)
+quick=(lld-19 libgtest-dev libbenchmark-dev python3-venv libfuse-dev "${demo[@]}")
+bench=(iproute2 iptables haproxy)
+test=(clang-19 clang-format-19 libclang-rt-19-dev openssl procps strace krb5-kdc krb5-admin-server podman runc
+      "${bench[@]}" prometheus chromium systemd patch llvm-19 clang-tidy-22 libclang-rt-22-dev shellcheck
+      zsh groff-base logrotate lintian zstd checkstyle librdkafka-dev)
 [ -n "${HAYWARD_OTHER_SYSTEMS:-}" ] && test+=(debootstrap)
 [ -n "${HAYWARD_LONG:-}" ] && test+=(qemu-system-x86)
 [ -n "${HAYWARD_LONG:-}" ] && ! command -v busybox >/dev/null && test+=(busybox)
@@ -38,15 +38,31 @@ case "${1:-build}" in
   *) echo "usage: $0 [build | package | arm64 | demo | quick | bench | test]" >&2; exit 2 ;;
 esac
 
+install_python_libraries() {
+  [[ ${1:-build} =~ ^(quick|bench|test)$ ]] || return 0
+  cd "$(dirname "$0")/.."
+  local wanted
+  wanted=$(python3 --version && cat tests/requirements.txt)
+  [ "$(cat .venv/installed 2>/dev/null)" != "$wanted" ] || return 0
+  echo "Installing the Python libraries of the tests into .venv"
+  python3 -m venv --clear .venv
+  .venv/bin/pip install --quiet --disable-pip-version-check --requirement tests/requirements.txt
+  echo "$wanted" > .venv/installed
+}
+
 if ! command -v apt-get >/dev/null; then
   echo "note: this is not a Debian system. If the build fails, install the equivalents of these packages: ${packages[*]}" >&2
+  install_python_libraries "$@"
   exit 0
 fi
 
 is_installed() { [ "$(dpkg-query -W -f '${Status}' "$1" 2>/dev/null)" = "install ok installed" ]; }
 missing=()
 for package in "${packages[@]}"; do is_installed "$package" || missing+=("$package"); done
-[ ${#missing[@]} -eq 0 ] && exit 0
+if [ ${#missing[@]} -eq 0 ]; then
+  install_python_libraries "$@"
+  exit 0
+fi
 
 as_root=()
 if [ "$(id -u)" != 0 ]; then
@@ -65,3 +81,4 @@ apt_get() {
 }
 apt_get update
 apt_get install -y --no-install-recommends "${missing[@]}"
+install_python_libraries "$@"

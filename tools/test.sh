@@ -4,4 +4,4 @@
 set -euo pipefail
 repository=$(dirname "$0")/..
 "$repository/tools/install_dependencies.sh" quick # tests/run.py installs the other packages if the selected tests need them
-exec /usr/bin/python3 "$repository/tests/run.py" "$@"
+exec "$repository/.venv/bin/python3" "$repository/tests/run.py" "$@"

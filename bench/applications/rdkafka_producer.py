@@ -6,7 +6,7 @@ import random
 import sys
 import time
 
-import confluent_kafka  # type: ignore
+import confluent_kafka
 
 INTERVAL_MS = 200
 

@@ -1,5 +1,6 @@
 """The tables of this benchmark."""
 import functools
+from collections.abc import Callable
 
 from bench.common import tables
 from bench.common.results import Parts
@@ -48,4 +49,5 @@ def sizing(parts: Parts) -> str:
     return tables.table(["part of the cluster", "memory"], rows)
 
 
-TABLES = {**{name: functools.partial(tables.side_by_side, rows=rows) for name, rows in ROWS.items()}, "sizing": sizing}
+TABLES: dict[str, Callable[[Parts], str]] = {
+    **{name: functools.partial(tables.side_by_side, rows=rows) for name, rows in ROWS.items()}, "sizing": sizing}

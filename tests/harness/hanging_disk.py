@@ -6,7 +6,7 @@ import subprocess
 import sys
 import time
 
-import fusepy
+import fuse
 
 from tests.harness import quorum
 from tests.harness.processes import ROOT, wait_until
@@ -22,7 +22,7 @@ class FileSystem(VolatileDisk):
     def getattr(self, path, fd=None):
         while path.endswith(".log") and (pattern := (self.synced / "pattern").read_text()).endswith("lookup"):
             if pattern == "failing lookup":
-                raise fusepy.FuseOSError(errno.EIO)
+                raise fuse.FuseOSError(errno.EIO)
             (self.synced / f"hangs-{path.removeprefix(self.files).split('/')[1]}").touch()
             time.sleep(0.1)
         return super().getattr(path, fd)
@@ -71,4 +71,4 @@ class HangingDisks:
 
 
 if __name__ == "__main__":
-    fusepy.FUSE(FileSystem(*sys.argv[1:3]), sys.argv[3], foreground=True, direct_io=True)
+    fuse.FUSE(FileSystem(*sys.argv[1:3]), sys.argv[3], foreground=True, direct_io=True)

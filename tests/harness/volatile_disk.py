@@ -6,10 +6,10 @@ import pathlib
 import shutil
 import sys
 
-import fusepy
+import fuse
 
 
-class VolatileDisk(fusepy.Operations):
+class VolatileDisk(fuse.Operations):
     mkdir, unlink = os.mkdir, os.unlink
 
     def __init__(self, files, synced):
@@ -44,9 +44,9 @@ class VolatileDisk(fusepy.Operations):
 
     def fsync(self, path, only_data, fd):
         if (self.synced / "broken").exists():
-            raise fusepy.FuseOSError(errno.EIO)
+            raise fuse.FuseOSError(errno.EIO)
         shutil.copyfile(path, self.synced / "new").replace(self.synced / os.path.basename(path))
 
 
 if __name__ == "__main__":
-    fusepy.FUSE(VolatileDisk(*sys.argv[1:3]), sys.argv[3], foreground=True, nothreads=True, direct_io=True)
+    fuse.FUSE(VolatileDisk(*sys.argv[1:3]), sys.argv[3], foreground=True, nothreads=True, direct_io=True)

@@ -112,6 +112,7 @@ def built(tmp_path_factory):
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)
     (folder / "tools/install_dependencies.sh").chmod(0o755)
+    (folder / ".venv").symlink_to(sys.prefix)
     subprocess.run(["git", "init", "-q"], cwd=folder, check=True)
     return Project(folder)
 

@@ -167,11 +167,11 @@ def check_python_format(files, findings):
     """Checks that autopep8 with the settings in setup.cfg would change nothing."""
     sources = [f for f in files if f.endswith(".py")]
     try:
-        done = subprocess.run(["autopep8", "--diff", *sources], cwd=ROOT, capture_output=True, text=True)
+        done = subprocess.run([ROOT / ".venv/bin/autopep8", "--diff", *sources], cwd=ROOT, capture_output=True, text=True)
     except FileNotFoundError:
         findings.append("autopep8 is missing; install it with `tools/install_dependencies.sh test`")
         return
-    findings += [f"{path}: wrong format; run `autopep8 --in-place {path}`" for path in re.findall(r"^--- original/(.+)$", done.stdout, re.M)]
+    findings += [f"{path}: wrong format; run `.venv/bin/autopep8 --in-place {path}`" for path in re.findall(r"^--- original/(.+)$", done.stdout, re.M)]
 
 
 def check_head(path, text, findings):

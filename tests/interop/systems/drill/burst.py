@@ -3,6 +3,8 @@ import itertools
 import threading
 import time
 
+import confluent_kafka
+
 from tests.harness.processes import wait_until
 from tests.interop.systems.drill.audit import PROGRESS_S
 from tests.interop.systems.drill.judge import ACKS_1, BURSTS, BURSTS_PARTITIONS
@@ -15,7 +17,6 @@ class Burst:
     Records without an answer are given up at the end of the block."""
 
     def __init__(self, site, history, name):
-        import confluent_kafka  # the quick form collects the judge's tests, but does not install this
         tls = {"security.protocol": "ssl", "ssl.ca.location": str(site.trust)} if site.trust else {}
         self.producer = confluent_kafka.Producer({"bootstrap.servers": site.bootstrap, "acks": 1 if name == ACKS_1 else "all",
                                                   "log_level": 0, **tls})
