@@ -28,9 +28,9 @@ std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained) const {
   return (gained > 0 ? 3 + 2 * gained : 4 - gained) * (800'000 + least_ns + slowness_ns);
 }
 
-// Java's linger is followed by a commit, which an overloaded machine slows down by at least this much.
+// Java's linger is followed by a commit, which takes about as long again on an overloaded machine.
 std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
-  return linger_ns + std::min(2 * slowness_ns, linger_ns);
+  return std::clamp(6 * slowness_ns, linger_ns, 2 * linger_ns);
 }
 
 void BrokerWork::follow(const NodeState& node, MonoTime now) {
