@@ -104,5 +104,7 @@ def java(main, *arguments, version=DEFAULT_VERSION, heap="512m", options=(), plu
     """The command that runs a class of Kafka or of tests/harness/java. It contains JVM options that make short-lived
     processes faster. `options` are additional JVM options, and `plugins` are folders with additional jars."""
     archived = [f"-XX:SharedArchiveFile={archive(version)}"] if has_archive(version) else []
+    if str(main).endswith(".java"):
+        archived.append("-Xlog:cds=off")  # a source file needs more modules than the archive has, and Java 25 says so on stdout
     return ["java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", *archived, *options,
             "-cp", ":".join([f"{lib(version)}/*", str(harness(version)), *(f"{jars}/*" for jars in plugins)]), main, *map(str, arguments)]
