@@ -39,7 +39,9 @@ void Plan::send_single_changes(bool forwarded, const std::function<bool(const Ca
       for (const Possible& possible : possible_edits(catalogue_, valid)) {
         for (const std::size_t size : choice_.sizes) {
           if (!wants(possible)) break;
-          if (!send({request, version, forwarded, {{possible.path, possible.shape, size}}}) || !possible.sized) break;
+          Case changed = valid;
+          changed.edits.push_back({possible.path, possible.shape, size});
+          if (!send(changed) || !possible.sized) break;
         }
       }
     }

@@ -171,7 +171,8 @@ std::optional<std::string> start_damaged_log(LogWorld& world, const DamagedLog& 
   for (int starts = 0; starts < 2; ++starts) {
     world.start_process();
     const bool booted = world.boot();
-    const core::LogState state = booted ? world.log->state() : core::LogState{};
+    core::LogState state;
+    if (booted) state = world.log->state();
     const std::string wrong = booted ? world.check_only_written_batches(true) : "";
     world.end_process(End::power_cut);
     if (!wrong.empty()) return "S1: " + wrong;
