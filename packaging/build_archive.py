@@ -76,7 +76,8 @@ def runtime(program: pathlib.Path) -> Tree:
     jar = require_jar(program)
     system = systems.of_program(program)
     found = libraries_of(program)
-    tree: Tree = {"lib/hayward" if path.name.startswith("ld-") else f"lib/{path.name}": path.read_bytes() for path in found}
+    tree: Tree = {"lib/hayward" if path.name.startswith("ld-") else f"lib/{path.name}": libraries.packaged(system, path).read_bytes()
+                  for path in found}
     tree[f"lib/{LEGACY}"] = (system.library_folder / LEGACY).read_bytes()
     tree["libexec/hayward"] = made_by(system.objcopy, "--strip-all", program)
     tree["bin/hayward"] = made_by(*system.compiler, "-O1", "-s", "-static-pie", "-fstack-protector-strong", ROOT / "packaging/starter.cc", "-o")

@@ -29,7 +29,7 @@ def main() -> None:
     copied = [path for path in libraries.needed_by(system, program) if path.name.startswith(COPIED)]
     files = manual.files(program)
     files["share/doc/hayward/changelog.gz"] = gzip.compress(changelog(systems.ask(program, "--version").strip(), maintainer), mtime=0)
-    files.update({f"lib/hayward/{path.name}": path.read_bytes() for path in copied})
+    files.update({f"lib/hayward/{path.name}": libraries.packaged(system, path).read_bytes() for path in copied})
     files.update(libraries.notices(program, copied))
     os.umask(0o022)
     for name, content in files.items():

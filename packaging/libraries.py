@@ -26,9 +26,18 @@ def named_in(system: System, program: pathlib.Path) -> set[pathlib.Path]:
     return {system.library_folder / name.decode() for name in re.findall(rb"(lib[\w.+-]+\.so\.\d+)\0", program.read_bytes())}
 
 
+def packaged(system: System, path: pathlib.Path) -> pathlib.Path:
+    """The file behind a library's link. If another compiler has put its newer library beside Debian's, the link leads there instead."""
+    versions = sorted(path.parent.glob(f"{path.name}.*"))
+    for version in versions if len(versions) > 1 else ():
+        if subprocess.run([*system.dpkg_query, "-S", f"*/{version.name}"], capture_output=True).returncode == 0:
+            return version.resolve()
+    return path.resolve()
+
+
 def packages_of(system: System, paths: Iterable[pathlib.Path]) -> set[str]:
     # dpkg knows some files by their old path, without /usr.
-    wanted = {f"/{path.resolve().relative_to(system.root.resolve())}".removeprefix("/usr") for path in paths}
+    wanted = {f"/{packaged(system, path).relative_to(system.root.resolve())}".removeprefix("/usr") for path in paths}
     found = subprocess.run([*system.dpkg_query, "-S", *wanted, *("/usr" + path for path in wanted)], capture_output=True, text=True).stdout
     owners = {path.removeprefix("/usr"): package for package, path in re.findall(r"^(\S+): (/.*)$", found, re.M)}
     if unknown := wanted - set(owners):
