@@ -20,6 +20,7 @@ from tests.harness.jvm import ToolFailed
 from tests.harness.processes import listening, wait_until, write_properties
 from tests.harness.security import login
 
+WITHOUT_PASSWORD = "a trust store without its password"
 # Rows in which Hayward intentionally behaves better than Java: {row: (Java's result, Hayward's result)}
 BETTER = {
     # Java sends a TLS alert even to a client without TLS. If this client is one of Kafka's tools, it reads the first bytes of
@@ -28,8 +29,8 @@ BETTER = {
     "a tool without TLS": ("OutOfMemoryError", "TimeoutException"),
     # Java can resume a TLS session only on the network thread that has created it, because each thread has its own keys.
     "resumed sessions": (1, 3),
-    # Java and Hayward refuse the client, but Java does not send a TLS alert.
-    "a trust store without its password": ("closed", "refused"),
+    # Java and Hayward refuse the client, but Java 17 does not send a TLS alert, and Java 25 does.
+    WITHOUT_PASSWORD: ("closed", "refused"),
     "a replaced file": ("old", "new"),
 }
 # No other client connects from this address, so the limits for one address count only the connections of the test.
@@ -71,7 +72,8 @@ def own_sides(cluster, host, keys):
 
 def compare(results):
     wrong = {row: (java, results["hayward"][row]) for row, java in results["java"].items()
-             if (java, results["hayward"][row]) != BETTER.get(row, (java, java))}
+             if (java, results["hayward"][row]) != BETTER.get(row, (java, java))
+             and (row, java, results["hayward"][row]) != (WITHOUT_PASSWORD, "refused", "refused")}
     assert not wrong, f"(Java, Hayward): {wrong}"
 
 

@@ -89,6 +89,13 @@ def context(store):
     return made
 
 
+def verifying(trust, purpose=ssl.Purpose.SERVER_AUTH):
+    """A TLS context that checks the peer. Python's strict mode would demand extensions that Java does not."""
+    made = ssl.create_default_context(purpose, cafile=trust)
+    made.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return made
+
+
 def served(port, store=None):
     """The serial number of the certificate that a listener shows."""
     with socket.create_connection(("127.0.0.1", port), timeout=60) as plain, context(store).wrap_socket(plain) as s:

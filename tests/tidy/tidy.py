@@ -171,7 +171,8 @@ def check_python_format(files, findings):
     except FileNotFoundError:
         findings.append("autopep8 is missing; install it with `tools/install_dependencies.sh test`")
         return
-    findings += [f"{path}: wrong format; run `.venv/bin/autopep8 --in-place {path}`" for path in re.findall(r"^--- original/(.+)$", done.stdout, re.M)]
+    wrong = re.findall(r"^--- original/(.+)$", done.stdout, re.M)
+    findings += [f"{path}: wrong format; run `.venv/bin/autopep8 --in-place {path}`" for path in wrong]
 
 
 def check_head(path, text, findings):

@@ -4,7 +4,7 @@ import functools
 import http.server
 import itertools
 import random
-import ssl
+import subprocess
 import threading
 
 import pytest
@@ -148,10 +148,8 @@ def test_ssl_settings(both, root):
 
 
 def has_dhe_suites():
-    """Some builds of OpenSSL do not have them."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.set_ciphers("ALL")
-    return any(suite["name"].startswith("DHE-RSA") for suite in context.get_ciphers())
+    """Some builds of OpenSSL do not have them. Python can have another OpenSSL than the system, which Hayward uses."""
+    return any(name.startswith("DHE-RSA") for name in subprocess.check_output(["openssl", "ciphers", "ALL"], text=True).split(":"))
 
 
 RESTRICTIONS = [

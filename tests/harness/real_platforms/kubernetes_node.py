@@ -89,7 +89,7 @@ class Node:
 
     def _make_network(self):
         self.box.run("ip", "-batch", "-", input=f"link add node type veth peer name unused\naddress add {ADDRESS}/32 dev node\n"
-                                                f"link set node up\nlink set unused up\nroute add blackhole {PODS}\n")
+                     f"link set node up\nlink set unused up\nroute add blackhole {PODS}\n")
 
     def _start_containerd(self):
         self._write("cni/pods.conflist", json.dumps(NETWORK))

@@ -5,7 +5,6 @@ import pathlib
 import random
 import shutil
 import socket
-import ssl
 import tempfile
 
 import pytest
@@ -273,7 +272,7 @@ def test_key_stores(trial):
     def verdict(own, trusted=root, trusted_by_client=root, more={}):
         trial.reset().configure({"listener.security.protocol.map": "CONTROLLER:SSL", **certificates.trusting(trusted.trust),
                                  **(certificates.tls(own.store, trusted.trust) if own else {}), **more})
-        trial.tls = ssl.create_default_context(cafile=trusted_by_client.trust)
+        trial.tls = certificates.verifying(trusted_by_client.trust)
         trial.tls.check_hostname = False
         return trial.verdict()
 

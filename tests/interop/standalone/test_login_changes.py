@@ -227,7 +227,7 @@ def test_limits_for_connections_count_until_they_are_removed(secured, source):
 
 def test_connections_to_other_controllers_use_a_renewed_certificate(cluster, tmp_path):
     authority = certificates.Authority(tmp_path / "certificates")
-    store, context = authority.sign("node"), ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=authority.trust)
+    store, context = authority.sign("node"), certificates.verifying(authority.trust, ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(authority.sign("peer"))
     context.verify_mode = ssl.CERT_REQUIRED
     with socket.create_server(("127.0.0.1", 0)) as peer:

@@ -4,7 +4,6 @@ import http.client
 import json
 import pathlib
 import re
-import ssl
 
 import pytest
 import yaml
@@ -183,7 +182,7 @@ def create(cluster, tmp_path):
           f"--secure-port={port}", "--endpoint-reconciler-type=none", "--feature-gates=WatchList=false,ImageVolume=true",
           "--disable-admission-plugins=ServiceAccount", f"--client-ca-file={authority.trust}", "--service-account-issuer=test",
           *(f"--{name}-file={store}" for name in ("tls-cert", "tls-private-key", "service-account-key", "service-account-signing-key")))
-    context = ssl.create_default_context(cafile=authority.trust)
+    context = certificates.verifying(authority.trust)
     context.load_cert_chain(store)
 
     def ask(method, path, body=None):

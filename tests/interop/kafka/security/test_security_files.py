@@ -173,7 +173,8 @@ def test_an_included_file_counts_at_its_place(cluster, root, secure, use_propert
         assert f"include: expected a file of properties, but cannot read {tmp_path}/{wrong}" in check(node).stdout
 
 
-def test_the_crypto_policy_of_the_host_is_obeyed_or_named(cluster, root, secure, use_properties, tmp_path, monkeypatch):
+def test_the_crypto_policy_of_the_host_is_obeyed_or_named(cluster, root, secure, use_properties, jdk, tmp_path, monkeypatch):
+    """The JDK has no file of rules here. With one, the check would compare Hayward with that JDK instead."""
     policy, inside = host_with_policy(tmp_path)
     policy.write_text(NO_OLD_TLS)
     node, advice = cluster.hayward(start=False, settings=secure, inside=inside), f"-Djava.security.properties={POLICY_FILE}"
@@ -245,12 +246,15 @@ def test_no_stock_file_stops_the_start_or_adds_a_warning(cluster, root, secure, 
             assert [line for line in commands.warnings_in(node.log()[since:]) if re.search("JVM|Java|jdk|security", line)] == []
 
 
-@pytest.mark.filterwarnings("ignore:SHA1 signatures")
 def test_the_stock_rule_for_sha1_spares_an_authority_of_the_system(cluster, root, secure, jdk, tmp_path, monkeypatch):
     """Only the launcher can start a node with JMX, so the check obeys the JDK."""
     old = Certificate(tmp_path, "old", AUTHORITY, key=rsa_key())
     monkeypatch.setenv("SSL_CERT_FILE", str(old.trust))
-    store = old.sign("node", hosts("127.0.0.1"), digest=hashes.SHA1).store
+    own = Certificate(tmp_path, "node", hosts("127.0.0.1"))
+    # The library no longer signs with SHA-1.
+    signed = subprocess.check_output(["openssl", "x509", "-in", own.trust, "-CA", old.store, "-sha1"])
+    store = own.store
+    store.write_bytes(store.read_bytes().replace(own.trust.read_bytes(), signed))
     settings = {name: value for name, value in certificates.node(store, old.trust).items() if "truststore" not in name}
     node = cluster.hayward(start=False, settings=settings | {"hayward.jmx.enable": "true", "ssl.client.auth": "none"})
     for text, is_refused in (STOCK, False), (STOCK.replace("jdkCA & ", ""), True):
