@@ -11,7 +11,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from bench.applications.combined import Note
 from bench.common import controllers
@@ -23,6 +23,7 @@ from tests.harness.login import Connection
 from tests.harness.processes import HAYWARD, Broker, wait_until
 from tests.harness.quorum import Quorum
 
+Settings = Mapping[str, str]  # of the controllers
 PAUSE_S = 0.05
 CLIENTS = 8
 BUSY_PROGRAMS = 8
@@ -41,19 +42,19 @@ def start_broker(cluster: Cluster, quorum: Quorum, node: int) -> Broker:
     return broker
 
 
-def start_dedicated(kind: str, cluster: Cluster) -> tuple[Quorum, Broker]:
-    quorum = Quorum(cluster, cluster.jvm, [kind] * 3, settings=own_writes.OPEN)
+def start_dedicated(kind: str, cluster: Cluster, settings: Settings) -> tuple[Quorum, Broker]:
+    quorum = Quorum(cluster, cluster.jvm, [kind] * 3, settings={**own_writes.OPEN, **settings})
     return quorum, start_broker(cluster, quorum, 1)
 
 
-def start(kind: str, cluster: Cluster, layout: Layout, cleanup: contextlib.ExitStack) -> list[Broker]:
+def start(kind: str, cluster: Cluster, settings: Settings, layout: Layout, cleanup: contextlib.ExitStack) -> list[Broker]:
     def run_beside(*command: object) -> None:
         cleanup.callback(cleanup.enter_context(subprocess.Popen(list(map(str, command)), stdout=subprocess.DEVNULL)).kill)
 
     if layout.is_combined:
-        brokers = list(CombinedNodes(cluster, [kind] * 3, settings={**KAFKA_DEFAULTS, **own_writes.OPEN}).nodes.values())
+        brokers = list(CombinedNodes(cluster, [kind] * 3, settings={**KAFKA_DEFAULTS, **own_writes.OPEN, **settings}).nodes.values())
     else:
-        quorum, broker = start_dedicated(kind, cluster)
+        quorum, broker = start_dedicated(kind, cluster, settings)
         brokers = [broker]
         if count := layout.model_brokers:
             brokers.append(start_broker(cluster, quorum, 2))
@@ -115,10 +116,10 @@ def wait_for_rest() -> None:
         pass
 
 
-def measure(layout: Layout, kind: str, cluster: Cluster, is_tiny: bool, note: Note) -> None:
+def measure(layout: Layout, kind: str, cluster: Cluster, settings: Settings, is_tiny: bool, note: Note) -> None:
     count = 4 if is_tiny else 100
     with contextlib.ExitStack() as cleanup:
-        brokers = start(kind, cluster, layout, cleanup)
+        brokers = start(kind, cluster, settings, layout, cleanup)
         for _ in rows(brokers, "warm", max(4, count // 4)):
             pass
         wait_for_rest()
@@ -137,9 +138,9 @@ def create_topics(broker: Broker, errors: list[int], stop: threading.Event) -> N
             stop.wait(due - time.monotonic())
 
 
-def measure_kills(kind: str, cluster: Cluster, is_tiny: bool, note: Note) -> None:
+def measure_kills(kind: str, cluster: Cluster, settings: Settings, is_tiny: bool, note: Note) -> None:
     """If the controller dies between a commit and its response, the broker repeats the request, and the topic exists already."""
-    quorum, broker = start_dedicated(kind, cluster)
+    quorum, broker = start_dedicated(kind, cluster, settings)
     errors: list[int] = []
     chance = random.Random(1)
 

@@ -29,8 +29,9 @@ def disturb_combined(session: Session, part: Part, kind: str, cluster: Cluster) 
     combined.measure(kind, cluster, 1 if session.options.tiny else 3, functools.partial(part.note, kind))
 
 
-def change(work: Callable[[str, Cluster, bool, combined.Note], None], session: Session, part: Part, kind: str, cluster: Cluster) -> None:
-    work(kind, cluster, session.options.tiny, functools.partial(part.note, kind))
+def change(work: Callable[[str, Cluster, changes.Settings, bool, combined.Note], None], session: Session, part: Part, kind: str,
+           cluster: Cluster) -> None:
+    work(kind, cluster, session.bench.settings if kind == "hayward" else {}, session.options.tiny, functools.partial(part.note, kind))
 
 
 def change_in(layout: changes.Layout) -> Callable[[Session, Part, str, Cluster], None]:
