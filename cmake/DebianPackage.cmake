@@ -36,6 +36,6 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, init-system-helpers (>= 1.52)")
 # The program loads these libraries with dlopen(), so SHLIBDEPS does not find them: see docs/internals/decisions/0016.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libgssapi-krb5-2")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
-  "${debian}/postinst;${debian}/prerm;${debian}/postrm;${debian}/conffiles")
+  "${debian}/postinst;${debian}/prerm;${debian}/postrm;${debian}/conffiles;${debian}/triggers")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 include(CPack)

@@ -28,7 +28,8 @@ def main() -> None:
     system = systems.of_program(program)
     copied = [path for path in libraries.needed_by(system, program) if path.name.startswith(COPIED)]
     files = manual.files(program)
-    files["share/doc/hayward/changelog.gz"] = gzip.compress(changelog(systems.ask(program, "--version").strip(), maintainer), mtime=0)
+    changes = changelog(systems.ask(program, "--version").strip(), maintainer)
+    files["share/doc/hayward/changelog.gz"] = gzip.compress(changes, compresslevel=9, mtime=0)
     files.update({f"lib/hayward/{path.name}": libraries.packaged(system, path).read_bytes() for path in copied})
     files.update(libraries.notices(program, copied))
     os.umask(0o022)

@@ -89,6 +89,6 @@ def files(program: pathlib.Path) -> dict[str, bytes]:
     """By their paths below a prefix such as /usr."""
     commands = list(read_commands(program))
     version = ask(program, "--version").strip()
-    return {"share/man/man1/hayward.1.gz": gzip.compress(man_page(commands, version).encode(), mtime=0),
+    return {"share/man/man1/hayward.1.gz": gzip.compress(man_page(commands, version).encode(), compresslevel=9, mtime=0),
             "share/bash-completion/completions/hayward": completion(BASH, commands).encode(),
             "share/zsh/vendor-completions/_hayward": completion(ZSH, commands).encode()}
