@@ -35,7 +35,13 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS /usr/lib/hayward)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, init-system-helpers (>= 1.52)")
 # The program loads these libraries with dlopen(), so SHLIBDEPS does not find them: see docs/internals/decisions/0016.
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "libcurl4, libgssapi-krb5-2")
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
-  "${debian}/postinst;${debian}/prerm;${debian}/postrm;${debian}/conffiles;${debian}/triggers")
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+# The modes in a clone depend on its umask, and CPack's own rule would make `triggers` executable.
+foreach(name postinst prerm postrm conffiles triggers)
+  set(mode OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+  if(name MATCHES "^(pre|post)")
+    list(APPEND mode OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
+  endif()
+  configure_file("${debian}/${name}" "package-control/${name}" COPYONLY FILE_PERMISSIONS ${mode})
+  list(APPEND CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${PROJECT_BINARY_DIR}/package-control/${name}")
+endforeach()
 include(CPack)
