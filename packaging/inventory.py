@@ -39,14 +39,17 @@ def database(packages: Iterable[Package]) -> dict[str, bytes]:
             **{f"var/lib/dpkg/status.d/{package.name}": package.status() for package in packages}}
 
 
-def bill_of_materials(version: str, packages: Iterable[Package]) -> bytes:
-    """A document in the format CycloneDX. It has no time and no serial number, so that building again gives the same bytes."""
+def bill_of_materials(version: str, packages: Iterable[Package], compiled_in: dict[str, str]) -> bytes:
+    """A document in the format CycloneDX. It has no time and no serial number, so that building again gives the same bytes.
+    `compiled_in` has the versions of the libraries that come from no package."""
     system = platform.freedesktop_os_release()
     name, release = system["ID"], system.get("VERSION_ID", "unstable")
     libraries = [package.component(f"{name}-{release}") for package in packages]
+    others = [{"type": "library", "bom-ref": key, "name": key, "version": value} for key, value in compiled_in.items()]
     return json.dumps({
         "bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1,
         "metadata": {"component": {"type": "application", "bom-ref": "hayward", "name": "hayward", "version": version}},
-        "components": [{"type": "operating-system", "bom-ref": "system", "name": name, "version": release}, *libraries],
-        "dependencies": [{"ref": "hayward", "dependsOn": ["system"]}, {"ref": "system", "dependsOn": [each["bom-ref"] for each in libraries]}],
+        "components": [{"type": "operating-system", "bom-ref": "system", "name": name, "version": release}, *libraries, *others],
+        "dependencies": [{"ref": "hayward", "dependsOn": ["system", *compiled_in]},
+                         {"ref": "system", "dependsOn": [each["bom-ref"] for each in libraries]}],
     }, indent=1).encode()

@@ -50,11 +50,18 @@ def bundled_packages(system: System, paths: Iterable[pathlib.Path]) -> list[inve
     return inventory.describe(system, names)
 
 
+def compiled_in(program: pathlib.Path) -> dict[str, str]:
+    """A g++ that is not Debian's puts its own C++ library into the program (tools/CMakeLists.txt)."""
+    elf = output_of("readelf", "--dynamic", "--string-dump=.comment", program)
+    versions = re.findall(r"GCC: \(.*\) (\d+)(\S*)", elf)
+    return {} if "[libstdc++.so" in elf else {"libstdc++": "".join(max(versions, key=lambda version: int(version[0])))}
+
+
 def notices(program: pathlib.Path, paths: Iterable[pathlib.Path]) -> dict[str, bytes]:
     """The licenses and the bill of materials for these copied libraries, by their paths below the prefix."""
     system = of_program(program)
     packages = bundled_packages(system, paths)
-    return {"share/doc/hayward/sbom.cdx.json": inventory.bill_of_materials(ask(program, "version").strip(), packages),
+    return {"share/doc/hayward/sbom.cdx.json": inventory.bill_of_materials(ask(program, "version").strip(), packages, compiled_in(program)),
             **{f"share/doc/hayward/licenses/{name}": text for name, text in licenses(system, packages).items()}}
 
 

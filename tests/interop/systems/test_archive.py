@@ -1,6 +1,7 @@
 """The movable archive works in a root that has nothing else. On request, the same tests run on Debian 13, and with the Debian package
 on fresh installations of Debian 12 and 13."""
 import gzip
+import json
 import pathlib
 import re
 import shutil
@@ -205,6 +206,13 @@ def test_the_libraries_have_versions_and_licenses(unpacked):
     assert {"libc6", "libssl3", "libcurl4", "libkrb5-3", "libcli11-dev"} <= set(versions)
     assert set(versions) == {path.stem for path in folder.glob("*.copyright")}
     assert (folder / "common-licenses/LGPL-2.1").exists()
+
+
+def test_the_bill_of_materials_names_a_cxx_library_that_is_compiled_in(unpacked):
+    components = json.loads((unpacked / "share/doc/hayward/sbom.cdx.json").read_text())["components"]
+    is_loaded = "[libstdc++.so" in run("readelf", "--dynamic", unpacked / "libexec/hayward")
+    expected = [] if is_loaded else [run("c++", "-dumpfullversion").strip()]
+    assert [each["version"] for each in components if each["name"] == "libstdc++"] == expected
 
 
 def test_the_links_of_the_installed_manual_work(unpacked):
