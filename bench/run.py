@@ -19,7 +19,7 @@ import tempfile
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 # Some benchmarks need the libraries that `tools/build.sh bench` installs.
 VENV = pathlib.Path(sys.path[0], ".venv")
-if __name__ == "__main__" and VENV.exists() and not VENV.samefile(sys.prefix):
+if __name__ == "__main__" and not sys.flags.no_site and (VENV / "bin/python3").exists() and not VENV.samefile(sys.prefix):
     os.execl(VENV / "bin/python3", VENV / "bin/python3", *sys.argv)
 
 from bench import docs  # noqa: E402

@@ -41,11 +41,14 @@ esac
 install_python_libraries() {
   [[ ${1:-build} =~ ^(quick|bench|test)$ ]] || return 0
   cd "$(dirname "$0")/.."
-  local wanted
-  wanted=$(python3 --version && cat tests/requirements.txt)
-  [ "$(cat .venv/installed 2>/dev/null)" != "$wanted" ] || return 0
+  local python=python3 wanted
+  # The first python3 in the PATH can be an old one. Debian's own is new enough.
+  python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || python=/usr/bin/python3
+  # The scripts of an environment name its folder, so it cannot be moved.
+  wanted=$("$python" -c 'import sys; print(sys.version_info[:2])' && pwd -P && grep -v '^#' tests/requirements.txt)
+  if [ -x .venv/bin/python3 ] && [ "$(cat .venv/installed 2>/dev/null)" = "$wanted" ]; then return 0; fi
   echo "Installing the Python libraries of the tests into .venv"
-  python3 -m venv --clear .venv
+  "$python" -m venv --clear .venv
   .venv/bin/pip install --quiet --disable-pip-version-check --requirement tests/requirements.txt
   echo "$wanted" > .venv/installed
 }
