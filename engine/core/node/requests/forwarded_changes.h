@@ -45,7 +45,7 @@ class BrokerWork {
 
  private:
   // The least delay comes from the network and the speed of the broker's cores. The rest shows how long its threads
-  // wait for a core. Without recent delays, the first values give a broker the whole linger.
+  // wait for a core. Without recent delays, the first values give a broker the longest wait.
   struct Delays {
     std::int64_t least_ns = INT32_MAX;
     std::int64_t slowness_ns = ms_to_ns(1);  // the moving average of that rest
