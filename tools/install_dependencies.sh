@@ -53,35 +53,34 @@ install_python_libraries() {
   echo "$wanted" > .venv/installed
 }
 
-if ! command -v apt-get >/dev/null; then
-  echo "note: this is not a Debian system. If the build fails, install the equivalents of these packages: ${packages[*]}" >&2
-  install_python_libraries "$@"
-  exit 0
-fi
-
 is_installed() { [ "$(dpkg-query -W -f '${Status}' "$1" 2>/dev/null)" = "install ok installed" ]; }
-missing=()
-for package in "${packages[@]}"; do is_installed "$package" || missing+=("$package"); done
-if [ ${#missing[@]} -eq 0 ]; then
-  install_python_libraries "$@"
-  exit 0
-fi
 
-as_root=()
-if [ "$(id -u)" != 0 ]; then
-  if ! command -v sudo >/dev/null; then
-    echo "error: these packages are missing, and there is no sudo to install them. Run as root:" >&2
-    echo "  apt-get install --no-install-recommends ${missing[*]}" >&2
-    exit 1
-  fi
-  as_root=(sudo)
-fi
-echo "Installing packages: ${missing[*]}"
 # apt prints hundreds of lines, which only matter if it fails.
 apt_get() {
   local output
   output=$("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q "$@" 2>&1) || { echo "$output" >&2; exit 1; }
 }
-apt_get update
-apt_get install -y --no-install-recommends "${missing[@]}"
+
+install_packages() {
+  if ! command -v apt-get >/dev/null; then
+    echo "note: this is not a Debian system. If the build fails, install the equivalents of these packages: ${packages[*]}" >&2
+    return 0
+  fi
+  local missing=() as_root=()
+  for package in "${packages[@]}"; do is_installed "$package" || missing+=("$package"); done
+  [ ${#missing[@]} -gt 0 ] || return 0
+  if [ "$(id -u)" != 0 ]; then
+    if ! command -v sudo >/dev/null; then
+      echo "error: these packages are missing, and there is no sudo to install them. Run as root:" >&2
+      echo "  apt-get install --no-install-recommends ${missing[*]}" >&2
+      exit 1
+    fi
+    as_root=(sudo)
+  fi
+  echo "Installing packages: ${missing[*]}"
+  apt_get update
+  apt_get install -y --no-install-recommends "${missing[@]}"
+}
+
+install_packages
 install_python_libraries "$@"
