@@ -195,7 +195,7 @@ def test_missing_replicas_are_not_equal_ones():
     assert {finding.kind for finding in judge.judge_replicas((WIDE, 0), {1: {}, 2: {}, 3: {}}, end=10)} == {"short replica"}
 
 
-@pytest.mark.parametrize("has_id, has_records", itertools.product([False, True], repeat=2))
+@pytest.mark.parametrize("has_id, has_records", list(itertools.product([False, True], repeat=2)))
 def test_a_stray_replica_counts_unless_it_has_neither_a_topic_id_nor_records(tmp_path, has_id, has_records):
     folder = tmp_path / "new-7-1.a99b-stray"
     folder.mkdir()
