@@ -1,47 +1,71 @@
 """A client changes metadata through a broker, and reads it on the same connection as soon as the response has come.
 Under Java, too, that is a race. So the tests count the stale reads of both controllers."""
+import contextlib
+import itertools
+import math
+import os
+import subprocess
+import sys
+
 import pytest
 
 from tests.harness import kafka_jars, own_writes
+from tests.harness.cluster import Cluster
 from tests.harness.combined import CombinedNodes
 from tests.harness.login import Connection
 from tests.harness.own_writes import OPEN
 
-TRIES, WARM_UP = 100, 20
+TRIES, WARM_UP, TURN = 100, 20, 10
 
 
-def stale_reads(brokers, prefix):
-    changes = {"new_topic": own_writes.new_topic([[brokers[0].node_id]]), "new_partition": own_writes.SECOND_PARTITION,
+def stale_reads(brokers_of):
+    """The clusters take turns, because the machine's load decides the race, and other tests change that load.
+    A broker that has just rested is faster, so a turn has several tries."""
+    changes = {"new_topic": own_writes.new_topic([[1]]), "new_partition": own_writes.SECOND_PARTITION,
                "topic_config": own_writes.CONFIG, "deleted_topic": own_writes.DELETION, "acl": own_writes.ACL, "quota": own_writes.QUOTA,
                "password": own_writes.PASSWORD}
-    stale = dict.fromkeys(changes, 0)
-    for number in range(-WARM_UP, TRIES):
-        name = f"{prefix}-{number % 1000:03}"
+    stale = {kind: dict.fromkeys(changes, 0) for kind in brokers_of}
+    for first, (kind, brokers), place in itertools.product(range(-WARM_UP, TRIES, TURN), brokers_of.items(), range(TURN)):
+        number = first + place
+        name = f"own-{number % 1000:03}"
         with Connection(brokers[number % len(brokers)].port) as connection:
-            for kind, change in changes.items():
+            for row, change in changes.items():
                 change.make(connection, name)
-                stale[kind] += not change.shows(connection, name) and number >= 0
+                stale[kind][row] += not change.shows(connection, name) and number >= 0
     return stale
+
+
+def exceeds(count, other):
+    """By chance, two counts differ by about the root of their sum. One burst of load can also spoil a whole turn."""
+    return count - other > TURN + 2 * math.sqrt(count + other)
 
 
 def start(cluster, shape, kind, version, settings=OPEN):
     if shape != "dedicated":
         return list(CombinedNodes(cluster, [kind] * int(shape), settings=settings, version=version).nodes.values())
     controller = cluster.java(settings=settings) if kind == "java" else cluster.hayward(settings={**settings, "hayward.shards": 2})
-    return [cluster.broker(controller, name=f"broker-of-{kind}", settings=OPEN, version=version)]
+    return [cluster.broker(controller, settings=OPEN, version=version)]
 
 
-@pytest.mark.parametrize("shape, version", [("1", kafka_jars.DEFAULT_VERSION), pytest.param("1", kafka_jars.OLDEST, marks=pytest.mark.slow),
-                                            pytest.param("3", kafka_jars.DEFAULT_VERSION, marks=pytest.mark.slow),
-                                            pytest.param("dedicated", kafka_jars.DEFAULT_VERSION, marks=pytest.mark.slow)])
-def test_a_client_reads_its_own_changes_as_often_as_under_java(cluster, tell, shape, version):
-    stale = {}
-    for kind in ("java", "hayward"):
-        stale[kind] = stale_reads(start(cluster, shape, kind, version), kind)
-        cluster.end()
-        cluster.started.clear()
+@pytest.mark.parametrize("shape, version, busy_programs", [
+    ("1", kafka_jars.DEFAULT_VERSION, 0),
+    pytest.param("1", kafka_jars.DEFAULT_VERSION, len(os.sched_getaffinity(0)), marks=[pytest.mark.slow, pytest.mark.alone], id="busy"),
+    pytest.param("1", kafka_jars.OLDEST, 0, marks=pytest.mark.slow), pytest.param("3", kafka_jars.DEFAULT_VERSION, 0, marks=pytest.mark.slow),
+    pytest.param("dedicated", kafka_jars.DEFAULT_VERSION, 0, marks=pytest.mark.slow)])
+def test_a_client_reads_its_own_changes_as_often_as_under_java(tmp_path, jvm, tell, shape, version, busy_programs):
+    with contextlib.ExitStack() as cleanup:
+        brokers_of = {}
+        for kind in ("java", "hayward"):
+            cluster = Cluster(tmp_path / kind, jvm)
+            cleanup.callback(cluster.end)
+            brokers_of[kind] = start(cluster, shape, kind, version)
+        # Linux shares the cores among sessions first, so a program in a session of its own takes much more from the broker.
+        for _ in range(busy_programs):
+            cleanup.callback(cleanup.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"], start_new_session=True)).kill)
+        stale = stale_reads(brokers_of)
     tell(tries_of_each_change=TRIES, **stale)
-    assert all(stale["hayward"][change] <= count + TRIES // 10 for change, count in stale["java"].items()), stale
+    assert not [row for row, count in stale["java"].items() if exceeds(stale["hayward"][row], count)], stale
+    assert not exceeds(sum(stale["hayward"].values()), sum(stale["java"].values())), stale
 
 
 @pytest.mark.parametrize("shape", ["1", "dedicated", pytest.param("3", marks=pytest.mark.slow)])

@@ -74,8 +74,8 @@ class ForwardedChanges : public BrokerSlices {
       ms_until_answered();
     }
   }
-  std::int64_t wait_after_three_replicas(std::int32_t broker) {
-    create_topic(arena.copy("t" + std::to_string(++changes)), 3, {broker});
+  std::int64_t wait_after_replicas(std::int32_t broker, std::int32_t count = 3) {
+    create_topic(arena.copy("t" + std::to_string(++changes)), count, {broker});
     const std::string_view name = arena.copy("next" + std::to_string(changes));
     forward(topic(name), broker);
     const std::int64_t waited_ms = ms_until_exists(name);
@@ -179,17 +179,24 @@ TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
 
 TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreThanTheLingerButADistantOneDoesNot) {
   forward_many(forwarder, 20, 20);
-  EXPECT_EQ(wait_after_three_replicas(forwarder), 2 * linger_ms);
+  EXPECT_EQ(wait_after_replicas(forwarder), 2 * linger_ms);
   machine.advance_time_ms(10'000);
-  EXPECT_EQ(wait_after_three_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
+  EXPECT_EQ(wait_after_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
   forward_many(forwarder, 20);
-  EXPECT_EQ(wait_after_three_replicas(forwarder), linger_ms);
+  EXPECT_EQ(wait_after_replicas(forwarder), linger_ms);
+}
+
+TEST_F(ForwardedChanges, ASlightShortageOfCoresGivesOneReplicaTheWholeLinger) {
+  forward_many(forwarder, 3, 12);
+  EXPECT_EQ(wait_after_replicas(forwarder, 1), linger_ms);
+  forward_many(forwarder, 0);
+  EXPECT_EQ(wait_after_replicas(forwarder), three_replicas_ms) << "the shortage is over";
 }
 
 TEST_F(ForwardedChanges, TheBrokerOfJavasCombinedNodeWaitsOnlyAfterTheCommit) {
-  EXPECT_EQ(wait_after_three_replicas(1), 0);
+  EXPECT_EQ(wait_after_replicas(1), 0);
   fetch(alias_of(NodeId{1}));
-  EXPECT_EQ(wait_after_three_replicas(1), linger_ms);
+  EXPECT_EQ(wait_after_replicas(1), linger_ms);
 }
 
 TEST_F(ForwardedChanges, ARequestThatChangesNothingWaitsNeitherForABusyBrokerNorAfterOthersCommits) {
