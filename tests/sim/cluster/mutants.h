@@ -97,7 +97,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::fences_after_failover, "fences_after_failover", "L3", 1},
     KnownMutant{Mutant::loses_responses, "loses_responses", "V2", 78, Fault::slow_disk},
     KnownMutant{Mutant::drops_batches_early, "drops_batches_early", "S1", 3, Fault::count_, Work::everything},
-    KnownMutant{Mutant::confirms_lost_parts, "confirms_lost_parts", "C12", 86, Fault::partition, Work::reassignments},
+    KnownMutant{Mutant::confirms_lost_parts, "confirms_lost_parts", "C12", 123, Fault::partition, Work::reassignments},
     KnownMutant{Mutant::overlooks_old_tokens, "overlooks_old_tokens", "C23", 16, Fault::pause, Work::logins},
     KnownMutant{Mutant::refuses_huge_isr_change, "refuses_huge_isr_change", "V10", 8, Fault::count_, Work::everything},
     KnownMutant{Mutant::postpones_logins, "postpones_logins", "C23", 1, Fault::slow_disk, Work::logins},
