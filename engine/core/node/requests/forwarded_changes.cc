@@ -23,8 +23,8 @@ constexpr std::int64_t longest_backlog_ns = ms_to_ns(100);
 }  // namespace
 
 // A broker that needs long for a fetch needs long for a log too. With a steady delay of 0.5 ms, this is 6.5 ms for one
-// replica, and 2.6 ms for each further one. A deletion takes half of that for each further one. When cores are short, the
-// work on even one log waits for them much longer than a fetch does. It then gets about the time of a commit by Java.
+// replica, and 2.6 ms for each further one. A deletion takes half of that for each further one. When cores are short,
+// the work on even one log waits for them much longer than a fetch does. It then gets about as long as under Java.
 std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained) const {
   const std::int64_t logs_ns = (gained > 0 ? 3 + 2 * gained : 4 - gained) * (800'000 + least_ns + slowness_ns);
   return std::max(logs_ns, std::min(16 * slowness_ns, ms_to_ns(50)));
