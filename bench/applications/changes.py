@@ -8,7 +8,6 @@ import pathlib
 import random
 import statistics
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Iterator, Mapping
@@ -16,7 +15,7 @@ from collections.abc import Iterator, Mapping
 from bench.applications.combined import Note
 from bench.common import controllers
 from bench.common.crash_trial import KAFKA_DEFAULTS
-from tests.harness import kafka_jars, own_writes, wire
+from tests.harness import beside, kafka_jars, own_writes, wire
 from tests.harness.cluster import Cluster
 from tests.harness.combined import CombinedNodes
 from tests.harness.login import Connection
@@ -48,9 +47,6 @@ def start_dedicated(kind: str, cluster: Cluster, settings: Settings) -> tuple[Qu
 
 
 def start(kind: str, cluster: Cluster, settings: Settings, layout: Layout, cleanup: contextlib.ExitStack) -> list[Broker]:
-    def run_beside(*command: object) -> None:
-        cleanup.callback(cleanup.enter_context(subprocess.Popen(list(map(str, command)), stdout=subprocess.DEVNULL)).kill)
-
     if layout.is_combined:
         brokers = list(CombinedNodes(cluster, [kind] * 3, settings={**KAFKA_DEFAULTS, **own_writes.OPEN, **settings}).nodes.values())
     else:
@@ -58,11 +54,10 @@ def start(kind: str, cluster: Cluster, settings: Settings, layout: Layout, clean
         brokers = [broker]
         if count := layout.model_brokers:
             brokers.append(start_broker(cluster, quorum, 2))
-            run_beside(HAYWARD, "load", "--controller", quorum.bootstrap, "--quiet", "--allow-real-brokers", "--phases", "register,unfence,steady",
-                       "--brokers", count, "--observers", count, "--rate", count // 2, "--duration", 1800)
+            beside.run(cleanup, HAYWARD, "load", "--controller", quorum.bootstrap, "--quiet", "--allow-real-brokers",
+                       "--phases", "register,unfence,steady", "--brokers", count, "--observers", count, "--rate", count // 2, "--duration", 1800)
             wait_until("the model brokers fetch", lambda: len((quorum.describe() or {}).get("observers", ())) >= count + len(brokers), 60)
-    for _ in range(BUSY_PROGRAMS * layout.is_busy):
-        run_beside(sys.executable, "-c", "while True: pass")
+    beside.compute(cleanup, BUSY_PROGRAMS * layout.is_busy)
     return brokers
 
 

@@ -4,12 +4,10 @@ import contextlib
 import itertools
 import math
 import os
-import subprocess
-import sys
 
 import pytest
 
-from tests.harness import kafka_jars, own_writes
+from tests.harness import beside, kafka_jars, own_writes
 from tests.harness.cluster import Cluster
 from tests.harness.combined import CombinedNodes
 from tests.harness.login import Connection
@@ -59,9 +57,7 @@ def test_a_client_reads_its_own_changes_as_often_as_under_java(tmp_path, jvm, te
             cluster = Cluster(tmp_path / kind, jvm)
             cleanup.callback(cluster.end)
             brokers_of[kind] = start(cluster, shape, kind, version)
-        # Linux shares the cores among sessions first, so a program in a session of its own takes much more from the broker.
-        for _ in range(busy_programs):
-            cleanup.callback(cleanup.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"], start_new_session=True)).kill)
+        beside.compute(cleanup, busy_programs, own_sessions=True)
         stale = stale_reads(brokers_of)
     tell(tries_of_each_change=TRIES, **stale)
     assert not [row for row, count in stale["java"].items() if exceeds(stale["hayward"][row], count)], stale

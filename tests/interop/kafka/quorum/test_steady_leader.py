@@ -6,13 +6,11 @@ import contextlib
 import os
 import pathlib
 import random
-import subprocess
-import sys
 import time
 
 import pytest
 
-from tests.harness import model_brokers, processes, quorum, relay, slow_disk
+from tests.harness import beside, model_brokers, processes, quorum, relay, slow_disk
 from tests.harness.cluster import Cluster
 
 PAUSE_S, JITTER_S, SYNC_MS = 0.1, 0.05, 300
@@ -39,8 +37,7 @@ def soak(folder: pathlib.Path, minutes: float, busy_cores: int) -> dict[str, int
         voters.jitter_s = JITTER_S
         for node in voters.nodes:
             disks.delay(node, SYNC_MS)
-        for _ in range(busy_cores):
-            stack.callback(stack.enter_context(subprocess.Popen([sys.executable, "-c", "while True: pass"])).kill)
+        beside.compute(stack, busy_cores)
         end = time.monotonic() + 60 * minutes
         while pauses == 0 or time.monotonic() < end:
             creator.create(120)
