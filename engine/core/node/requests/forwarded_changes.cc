@@ -19,15 +19,15 @@ constexpr std::int64_t apply_ns = ms_to_ns(1);
 constexpr std::int64_t delays_valid_ns = ms_to_ns(10'000);
 // A longer backlog makes reads stale under Java too, so further changes need not wait for it.
 constexpr std::int64_t longest_backlog_ns = ms_to_ns(100);
+// What one of many new replicas costs a broker.
+constexpr std::int64_t new_log_ns = ms_to_ns(5);
 
 }  // namespace
 
-// A broker that needs long for a fetch needs long for a log too. With a steady delay of 0.5 ms, this is 6.5 ms for one
-// replica, and 2.6 ms for each further one. A deletion takes half of that for each further one. When cores are short,
-// the work on even one log waits for them much longer than a fetch does. It then gets about as long as under Java.
-std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained) const {
-  const std::int64_t logs_ns = (gained > 0 ? 3 + 2 * gained : 4 - gained) * (800'000 + least_ns + slowness_ns);
-  return std::max(logs_ns, std::min(16 * slowness_ns, ms_to_ns(50)));
+// The work on even one log includes syncs, so on a busy disk it outlasts a linger. A deletion has the most syncs,
+// because the broker also rewrites its checkpoint files.
+std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained, std::int64_t linger_ns) const {
+  return gained < 0 ? longest_backlog_ns : std::max(2 * longest_wait_ns(linger_ns), gained * new_log_ns);
 }
 
 // Java's linger is followed by a commit, which takes about as long again on an overloaded machine.
@@ -45,7 +45,7 @@ void BrokerWork::follow(const NodeState& node, MonoTime now) {
     auto& [id, broker] = *at;
     const auto replicas = static_cast<std::int64_t>(indexes.broker(id).replica.size());
     if (const std::int64_t gained = replicas - std::exchange(broker.replicas, replicas); gained != 0) {
-      const std::int64_t work_ns = broker.delays.at(now).work_ns(gained);
+      const std::int64_t work_ns = broker.delays.at(now).work_ns(gained, ms_to_ns(node.config.linger_ms));
       broker.free_at = std::min(std::max(broker.free_at, now) + work_ns, now + longest_backlog_ns);
     }
     at = replicas == 0 && node.image.cluster().broker(id) == nullptr ? brokers_.erase(at) : std::next(at);

@@ -3,10 +3,11 @@
 //
 // A read is stale for one of two reasons, and each has a wait of its own:
 // - The broker has not fetched the change yet. So the response waits for that fetch, and then for a moment more.
-// - The broker applies changes in order, and still creates or deletes the logs of earlier ones. It fetches on
-//   meanwhile, so this time must be estimated from the number of its replicas that have come or gone. The request
-//   waits for that before its records are written. If the controller died during a wait after the commit, the broker
-//   would repeat the request, and the client would get an error for its own change.
+// - The broker applies changes in order, and still creates or deletes the logs of earlier ones. That time depends on
+//   its disk, and it fetches on meanwhile, so nothing shows when it is done. For a while after its replicas have
+//   changed, each of its requests therefore waits as under Java, before the records are written. If the controller
+//   died during a wait after the commit, the broker would repeat the request, and the client would get an error for
+//   its own change.
 //
 // A request that changes nothing never waits. Each wait ends after controller.quorum.append.linger.ms, except the
 // second one on an overloaded machine, where Java's commits take longer too.
@@ -45,14 +46,14 @@ class BrokerWork {
 
  private:
   // The least delay comes from the network and the speed of the broker's cores. The rest shows how long its threads
-  // wait for a core. Without recent delays, the first values give a broker the longest wait.
+  // wait for a core.
   struct Delays {
-    std::int64_t least_ns = INT32_MAX;
-    std::int64_t slowness_ns = ms_to_ns(1);  // the moving average of that rest
+    std::int64_t least_ns = INT64_MAX;
+    std::int64_t slowness_ns = 0;  // the moving average of that rest
     MonoTime valid_until{INT64_MIN};
 
     Delays at(MonoTime now) const { return now < valid_until ? *this : Delays{}; }
-    std::int64_t work_ns(std::int64_t gained) const;  // negative for lost replicas
+    std::int64_t work_ns(std::int64_t gained, std::int64_t linger_ns) const;  // `gained` is negative for lost replicas
     std::int64_t longest_wait_ns(std::int64_t linger_ns) const;
   };
   struct Broker {

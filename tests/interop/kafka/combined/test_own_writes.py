@@ -45,19 +45,23 @@ def start(cluster, shape, kind, version, settings=OPEN):
     return [cluster.broker(controller, settings=OPEN, version=version)]
 
 
-@pytest.mark.parametrize("shape, version, busy_programs", [
-    ("1", kafka_jars.DEFAULT_VERSION, 0),
-    pytest.param("1", kafka_jars.DEFAULT_VERSION, len(os.sched_getaffinity(0)), marks=[pytest.mark.slow, pytest.mark.alone], id="busy"),
-    pytest.param("1", kafka_jars.OLDEST, 0, marks=pytest.mark.slow), pytest.param("3", kafka_jars.DEFAULT_VERSION, 0, marks=pytest.mark.slow),
-    pytest.param("dedicated", kafka_jars.DEFAULT_VERSION, 0, marks=pytest.mark.slow)])
-def test_a_client_reads_its_own_changes_as_often_as_under_java(tmp_path, jvm, tell, shape, version, busy_programs):
+@pytest.mark.parametrize("shape, version, busy", [
+    ("1", kafka_jars.DEFAULT_VERSION, None),
+    pytest.param("1", kafka_jars.DEFAULT_VERSION, "cores", marks=[pytest.mark.slow, pytest.mark.alone]),
+    pytest.param("1", kafka_jars.DEFAULT_VERSION, "disk", marks=[pytest.mark.slow, pytest.mark.alone]),
+    pytest.param("1", kafka_jars.OLDEST, None, marks=pytest.mark.slow), pytest.param("3", kafka_jars.DEFAULT_VERSION, None, marks=pytest.mark.slow),
+    pytest.param("dedicated", kafka_jars.DEFAULT_VERSION, None, marks=pytest.mark.slow)])
+def test_a_client_reads_its_own_changes_as_often_as_under_java(tmp_path, jvm, tell, shape, version, busy):
     with contextlib.ExitStack() as cleanup:
         brokers_of = {}
         for kind in ("java", "hayward"):
             cluster = Cluster(tmp_path / kind, jvm)
             cleanup.callback(cluster.end)
             brokers_of[kind] = start(cluster, shape, kind, version)
-        beside.compute(cleanup, busy_programs, own_sessions=True)
+        if busy == "cores":
+            beside.compute(cleanup, len(os.sched_getaffinity(0)), own_sessions=True)
+        elif busy == "disk":
+            beside.write_to_disk(cleanup, tmp_path)
         stale = stale_reads(brokers_of)
     tell(tries_of_each_change=TRIES, **stale)
     assert not [row for row, count in stale["java"].items() if exceeds(stale["hayward"][row], count)], stale

@@ -17,7 +17,7 @@
 namespace hayward::core {
 namespace {
 
-constexpr std::int64_t linger_ms = 25, apply_ms = 1, three_replicas_ms = 8, three_deleted_ms = 6;
+constexpr std::int64_t linger_ms = 25, apply_ms = 1, longest_backlog_ms = 100;
 constexpr std::int32_t forwarder = 2, other = 3;
 
 class ForwardedChanges : public BrokerSlices {
@@ -74,13 +74,25 @@ class ForwardedChanges : public BrokerSlices {
       ms_until_answered();
     }
   }
-  std::int64_t wait_after_replicas(std::int32_t broker, std::int32_t count = 3) {
-    create_topic(arena.copy("t" + std::to_string(++changes)), count, {broker});
+  std::int64_t wait_after_replicas(std::int32_t broker) {
+    create_topic(arena.copy("t" + std::to_string(++changes)), 3, {broker});
     const std::string_view name = arena.copy("next" + std::to_string(changes));
     forward(topic(name), broker);
     const std::int64_t waited_ms = ms_until_exists(name);
     machine.advance_time_ms(1000);
     return waited_ms;
+  }
+  // Forwards one change after the other, and returns how long each has waited, until one does not wait.
+  std::vector<std::int64_t> waits_in_a_row() {
+    for (std::vector<std::int64_t> waits;;) {
+      const Offset before = machine.disk.end();
+      forward(quota("producer_byte_rate", ++changes));
+      const std::int64_t waited_ms = ms_until([&] { return machine.disk.end() > before; });
+      fetch(NodeId{forwarder});
+      EXPECT_EQ(ms_until_answered(), apply_ms);
+      if (waited_ms == 0 || waits.size() > 10) return waits;
+      waits.push_back(waited_ms);
+    }
   }
   std::int64_t ms_until(const std::function<bool()>& condition) {
     std::int64_t ms = 0;
@@ -145,23 +157,26 @@ TEST_F(ForwardedChanges, WithoutAFetchTheLingerEndsTheWaitAndNoOtherRequestWaits
   EXPECT_EQ(ms_until_answered(), linger_ms);
 }
 
-TEST_F(ForwardedChanges, AChangeWaitsForTheReplicasThatItsBrokerHasJustGotOrLost) {
+TEST_F(ForwardedChanges, AChangeWaitsNeitherForItsOwnReplicasNorForThoseOfOtherBrokers) {
   create_topic("elsewhere", 3, {other});
   forward(topic("first", 3));
   EXPECT_EQ(ms_until_exists("first"), 0);
   fetch(NodeId{forwarder});
-  EXPECT_EQ(ms_until_answered(), apply_ms) << "its own replicas do not delay it";
-  forward(topic("second", 100));
-  EXPECT_EQ(ms_until_exists("second"), three_replicas_ms - apply_ms);
-  forward(topic("third"), other, 2);
-  EXPECT_EQ(ms_until_exists("third"), linger_ms);
-  machine.advance_time_ms(100);
+  EXPECT_EQ(ms_until_answered(), apply_ms);
+}
+
+// The broker's quick fetches say nothing about its disk.
+TEST_F(ForwardedChanges, ChangesWaitAsUnderJavaForAWhileAfterTheirBrokerHasGotOrLostReplicas) {
+  create_topic("one", 1, {forwarder});
+  EXPECT_EQ(waits_in_a_row(), (std::vector{linger_ms, linger_ms - apply_ms}));
+  const std::vector longest{linger_ms, linger_ms, linger_ms, longest_backlog_ms - 3 * (linger_ms + apply_ms)};
+  create_topic("many", 100, {forwarder});
+  EXPECT_EQ(waits_in_a_row(), longest);
   DeleteTopicsRequest deletion;
   deletion.timeout_ms = 30'000;
-  deletion.topics.push_back(arena, {.name = "first"});
+  deletion.topics.push_back(arena, {.name = "one"});
   machine.asked<DeleteTopicsResponse>(deletion);
-  forward(topic("fourth"));
-  EXPECT_EQ(ms_until_exists("fourth"), three_deleted_ms);
+  EXPECT_EQ(waits_in_a_row(), longest);
 }
 
 TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
@@ -180,17 +195,13 @@ TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
 TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreThanTheLingerButADistantOneDoesNot) {
   forward_many(forwarder, 20, 20);
   EXPECT_EQ(wait_after_replicas(forwarder), 2 * linger_ms);
+  create_topic("slow", 1, {forwarder});
+  machine.advance_time_ms(3 * linger_ms);
+  EXPECT_EQ(waits_in_a_row(), std::vector{linger_ms}) << "its work lasts twice as long too";
   machine.advance_time_ms(10'000);
   EXPECT_EQ(wait_after_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
   forward_many(forwarder, 20);
   EXPECT_EQ(wait_after_replicas(forwarder), linger_ms);
-}
-
-TEST_F(ForwardedChanges, ASlightShortageOfCoresGivesOneReplicaTheWholeLinger) {
-  forward_many(forwarder, 3, 12);
-  EXPECT_EQ(wait_after_replicas(forwarder, 1), linger_ms);
-  forward_many(forwarder, 0);
-  EXPECT_EQ(wait_after_replicas(forwarder), three_replicas_ms) << "the shortage is over";
 }
 
 TEST_F(ForwardedChanges, TheBrokerOfJavasCombinedNodeWaitsOnlyAfterTheCommit) {
@@ -221,7 +232,7 @@ TEST_F(ForwardedChanges, AShortTimeoutMovesTheWaitBehindTheCommit) {
   forward(hurried);
   EXPECT_EQ(ms_until_exists("hurried"), 0);
   fetch(NodeId{forwarder});
-  EXPECT_EQ(ms_until_answered(), three_replicas_ms + apply_ms);
+  EXPECT_EQ(ms_until_answered(), linger_ms);
 }
 
 TEST_F(ForwardedChanges, ARequestWithALoggerIsDecidedOnlyOnce) {
@@ -240,7 +251,7 @@ TEST_F(ForwardedChanges, ARequestThatHasWaitedIsChargedOnce) {
   machine.asked<AlterClientQuotasResponse>(quota("controller_mutation_rate", 1));
   create_topic("t", 3, {forwarder});
   forward(topic("more-than-a-full-bucket", 50));
-  EXPECT_EQ(ms_until_exists("more-than-a-full-bucket"), three_replicas_ms);
+  EXPECT_EQ(ms_until_exists("more-than-a-full-bucket"), linger_ms);
 }
 
 TEST_F(ForwardedChanges, AStoppingNodeAnswersBothKindsOfWaitUnlessTheConnectionHasClosed) {
