@@ -33,6 +33,7 @@ CHANGES_PER_S = 30  # while controllers are killed; Java cannot do many more
 class Layout:
     is_combined: bool = False  # three combined nodes instead of three controllers and one broker
     is_busy: bool = False
+    has_busy_disk: bool = False
     model_brokers: int = 0
 
 
@@ -58,6 +59,8 @@ def start(kind: str, cluster: Cluster, settings: Settings, layout: Layout, clean
                        "--phases", "register,unfence,steady", "--brokers", count, "--observers", count, "--rate", count // 2, "--duration", 1800)
             wait_until("the model brokers fetch", lambda: len((quorum.describe() or {}).get("observers", ())) >= count + len(brokers), 60)
     beside.compute(cleanup, BUSY_PROGRAMS * layout.is_busy)
+    if layout.has_busy_disk:
+        beside.write_to_disk(cleanup, cluster.folder)
     return brokers
 
 

@@ -46,6 +46,7 @@ PARTS: dict[str, tuple[Callable[[Session, Part, str, Cluster], None], int]] = {
     "combined": (disturb_combined, 1),
     "changes": (change_in(changes.Layout()), 3),
     "changes-busy": (change_in(changes.Layout(is_busy=True)), 1),
+    "changes-disk": (change_in(changes.Layout(has_busy_disk=True)), 1),
     "changes-crowd": (change_in(changes.Layout(model_brokers=200)), 1),
     "changes-combined": (change_in(changes.Layout(is_combined=True)), 1),
     "changes-combined-busy": (change_in(changes.Layout(is_combined=True, is_busy=True)), 1),

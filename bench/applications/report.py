@@ -15,7 +15,8 @@ BOTH = ("hayward", "java")
 CHANGES = {"config": "a topic's config", "acl": "an ACL", "quota": "a quota", "password": "a SCRAM user",
            "together": "quotas of eight clients together", "admin": "an ACL, by Java's admin client", "paused": "a topic after a pause",
            "topic": "topics in a row", "deletion": "deletions in a row", "elsewhere": "a config, read at another broker"}
-LAYOUTS = {"changes-busy": "busy", "changes-crowd": "200 more brokers", "changes-combined": "combined", "changes-combined-busy": "combined and busy"}
+LAYOUTS = {"changes-busy": "busy", "changes-disk": "busy disk", "changes-crowd": "200 more brokers", "changes-combined": "combined",
+           "changes-combined-busy": "combined and busy"}
 
 
 def by_event(columns: dict[str, str], events: list[tuple[str, str, str]], parts: Parts) -> str:

@@ -20,8 +20,9 @@ def test_each_event_has_waits_whose_phases_add_up(tmp_path):
 
 
 def test_each_change_through_a_broker_has_a_time_and_its_stale_reads(tmp_path):
-    text, parts = benchmarks.run(tmp_path, "applications --tiny --kinds hayward --repeats 1 --only changes-crowd,changes-combined-busy,changes-kills")
+    layouts = "changes-crowd,changes-disk,changes-combined-busy"
+    text, parts = benchmarks.run(tmp_path, f"applications --tiny --kinds hayward --repeats 1 --only {layouts},changes-kills")
     assert set(parts["changes-combined-busy"].samples) == {f"{row}.{figure}" for row in CHANGES for figure in ("ms", "stale")}
-    assert parts["changes-crowd"].median("config.ms", "hayward") > 0
+    assert all(parts[layout].median("config.ms", "hayward") > 0 for layout in layouts.split(","))
     assert parts["changes-kills"].values("errors", "hayward") in ([0], [1])
     assert "## changes-elsewhere" in text and "## changes-kills" in text
