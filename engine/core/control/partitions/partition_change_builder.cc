@@ -90,6 +90,7 @@ PartitionChangeBuilder& PartitionChangeBuilder::directory_after_loss(NodeId brok
 // The order of the steps in build() matters. The election needs the new replicas and the new ELR, and whether the
 // leader epoch must be raised depends on the result of the election.
 const records::PartitionChangeRecord* PartitionChangeBuilder::build() {
+  empty_isr_of_leaving_brokers();
   complete_reassignment();
   populate_elr();
   apply_election();
@@ -103,6 +104,14 @@ const records::PartitionChangeRecord* PartitionChangeBuilder::build() {
     record_.leader_recovery_state = static_cast<std::int8_t>(recovery_state_);
   }
   return is_no_op() ? nullptr : &record_;
+}
+
+// A request can come between two slices of a fence or a shutdown, and find only leaving brokers in the ISR. The ELR
+// counts only if the ISR is empty, so its members could be dropped, or passed over by an unclean election. Kafka would
+// have emptied the ISR already (invariant C24).
+void PartitionChangeBuilder::empty_isr_of_leaving_brokers() {
+  if (!rules_.elr_enabled || !contains(isr_, partition_.leader) || may_lead(partition_.leader)) return;
+  if (std::ranges::none_of(isr_, [this](NodeId node) { return may_lead(node); })) isr_.clear();
 }
 
 // A reassignment is complete when every added replica is in the ISR, and the ISR has at least one member that is not

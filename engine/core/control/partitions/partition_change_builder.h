@@ -72,6 +72,7 @@ class PartitionChangeBuilder {
     bool unclean = false;
   };
 
+  void empty_isr_of_leaving_brokers();
   void complete_reassignment();
   void populate_elr();
   bool may_lead(NodeId node) const;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/control/partitions/new_partition.h"
 #include "engine/core/control/partitions/partition_changes.h"
 #include "engine/core/control/partitions/reassignment.h"
@@ -80,6 +81,15 @@ std::optional<ApiError> reassign(const Topic& topic, const Partition& partition,
   return std::nullopt;
 }
 
+// Between two slices of a fence or a shutdown, an ISR can still have leaving brokers. If they counted as in sync, the
+// request could remove all other replicas at once.
+void remove_leaving_brokers(const Partition& partition, PartitionChanges& changes) {
+  const Partition& now = changes.now(partition);
+  const Eligibility eligibility(changes.context());
+  if (now.has_leader() && !std::ranges::all_of(now.isr(), [&](NodeId node) { return eligibility.is_active(node); }))
+    update_leader_and_isr(partition, {.to_remove = changes.context().ineligible_brokers}, changes);
+}
+
 ApiError unknown(std::string text) { return {ErrorCode::unknown_topic_or_partition, std::move(text)}; }
 
 std::optional<ApiError> alter(std::string_view topic_name,
@@ -93,6 +103,7 @@ std::optional<ApiError> alter(std::string_view topic_name,
                    ".");
   }
   if (changes.records().size() >= max_records_per_user_operation) return too_many_records();
+  remove_leaving_brokers(*partition, changes);
   if (wanted.replicas.is_null()) return cancel(*topic, *partition, changes);
   return reassign(*topic, *partition, wanted.replicas, allow_factor_change, rules, changes);
 }

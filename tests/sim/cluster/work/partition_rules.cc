@@ -24,6 +24,8 @@ void PartitionRules::changed(const PartitionKey& key, const core::Partition* bef
   const bool may_be_unclean =
       before->is_reassigning() && !after.is_reassigning() && name_of(fresh_, key).starts_with(risky_topics);
   if (after.has_leader() || may_be_unclean) electable_.erase(key);
+  if (fresh_.image().features().elr_enabled() && !after.has_leader() && after.in_isr(before->leader))
+    judge_.report("C24: " + name_of(fresh_, key) + " loses its leader, but keeps it in the ISR, which hides the ELR");
   if (before->is_reassigning() || after.is_reassigning()) check_reassignment(key, *before, after);
 }
 

@@ -5,8 +5,13 @@
 
 #include <gtest/gtest.h>
 
+#include "schemas/messages/alter_partition_reassignments_request.h"
+#include "schemas/messages/alter_partition_reassignments_response.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
+#include "schemas/messages/elect_leaders_request.h"
+#include "schemas/messages/incremental_alter_configs_request.h"
+#include "schemas/messages/incremental_alter_configs_response.h"
 
 namespace hayward::core {
 namespace {
@@ -248,6 +253,63 @@ TEST_F(BrokerSlices, AStopCancelsTheRemainingSlices) {
   finish();
   EXPECT_FALSE(broker(1).fenced) << "the next active controller starts the work again";
 }
+
+// Broker 1 is alone in the ISRs. Broker 2 is in the ELRs, and broker 3 lacks records.
+class SlicesWithElr : public BrokerSlices, public testing::WithParamInterface<bool> {
+ protected:
+  SlicesWithElr() : BrokerSlices({.bootstrap_features = true}) {
+    start_brokers(3);
+    create_topic("t", last + 1, {1, 2, 3});
+    IncrementalAlterConfigsRequest request;
+    request.resources.push_back(arena, {.resource_type = 2, .resource_name = "t"})
+        .configs.push_back(arena, {.name = "min.insync.replicas", .value = "2"});
+    machine.asked<IncrementalAlterConfigsResponse>(request);
+    for (const std::int32_t id : {3, 2}) {
+      expire({id});
+      finish();
+      beat(id);
+      finish();
+    }
+  }
+  void reassign(const std::vector<NodeId>& target) {
+    AlterPartitionReassignmentsRequest request;
+    request.topics.push_back(arena, {.name = "t"})
+        .partitions.push_back(arena, {.partition_index = PartitionIndex{last}, .replicas = Array<NodeId>(target)});
+    machine.ask(7, request);
+  }
+  // The parameter says whether broker 1 stops or is fenced.
+  void begin_to_leave() {
+    if (GetParam()) request_controlled_shutdown(1);
+    else expire({1});
+    run_slice();
+    ASSERT_EQ(partition("t", last).leader, NodeId{1});
+  }
+
+  static constexpr std::int32_t last = 32;  // has the replicas 3, 1 and 2
+};
+
+TEST_P(SlicesWithElr, AnElectionBetweenSlicesTakesTheEligibleReplica) {
+  begin_to_leave();
+  ElectLeadersRequest request;
+  request.timeout_ms = 30'000;
+  request.topic_partitions = {};
+  request.topic_partitions.push_back(arena, {.topic = "t"}).partitions.push_back(arena, PartitionIndex{last});
+  machine.ask(7, request);
+  EXPECT_EQ(partition("t", last).leader, NodeId{2});
+  EXPECT_TRUE(partition("t", last).in_elr(NodeId{1}));
+  finish();
+  EXPECT_EQ(led_by(2), last + 1u);
+}
+
+TEST_P(SlicesWithElr, AReassignmentBetweenSlicesDoesNotCompleteOnTheLeavingBroker) {
+  begin_to_leave();
+  reassign({NodeId{1}});
+  finish();
+  EXPECT_TRUE(partition("t", last).is_reassigning());
+  EXPECT_EQ(led_by(2), last + 1u);
+}
+
+INSTANTIATE_TEST_SUITE_P(StoppedOrFenced, SlicesWithElr, testing::Bool());
 
 }  // namespace
 }  // namespace hayward::core
