@@ -91,7 +91,7 @@ REASONS = {
 OTHER_LIMITS = {
     "controller.quorum.append.linger.ms":
         ("no delay of the commit", "A change that a broker has forwarded [waits for that broker](../internals/differences.md#brokers), so that its "
-         "client can read the result there. This setting limits the wait after the commit, and up to 100 ms also the one before it. "
+         "client can read the result there. This setting limits the wait after the commit, and up to 5 s also the one before it. "
          "With 0, a client that reads at once often gets the old state."),
     "early.start.listeners":
         ("all listeners open at once", "Until the ACLs are loaded, the authorizer admits only `super.users`. With an authorizer, a list that "

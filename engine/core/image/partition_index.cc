@@ -72,7 +72,10 @@ void PartitionIndexes::update_members(std::uint32_t slot, SlotSet Broker::* set,
   static const Partition none{};
   const Partition& a = before ? *before : none;
   const Partition& b = now ? *now : none;
-  if (a.leader != b.leader) update_members(slot, &Broker::leads, as_list(a.leader), as_list(b.leader));
+  if (a.leader != b.leader) {
+    update_members(slot, &Broker::leads, as_list(a.leader), as_list(b.leader));
+    if (before != nullptr && b.has_leader()) ++leader_changes_;
+  }
   update_members(slot, &Broker::in_isr, a.isr(), b.isr());
   if (!std::ranges::equal(a.replicas(), b.replicas())) {
     update_members(slot, &Broker::replica, a.replicas(), b.replicas());

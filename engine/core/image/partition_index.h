@@ -41,6 +41,8 @@ class PartitionIndexes {
   const SlotSet& reassigning() const { return reassigning_; }  // partitions whose replicas are being changed
   // Grows whenever a broker gets or loses a replica.
   std::uint64_t replica_changes() const { return replica_changes_; }
+  // Counts the new leaders of existing partitions.
+  std::uint64_t leader_changes() const { return leader_changes_; }
 
   std::size_t heap_bytes() const;
 
@@ -55,6 +57,7 @@ class PartitionIndexes {
   SlotSet imbalanced_;
   SlotSet reassigning_;
   std::uint64_t replica_changes_ = 0;
+  std::uint64_t leader_changes_ = 0;
 };
 
 }  // namespace hayward::core

@@ -2,6 +2,7 @@
 #include "engine/core/node/requests/forwarded_changes.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <iterator>
 #include <utility>
 
@@ -17,18 +18,21 @@ namespace {
 constexpr std::int64_t apply_ns = ms_to_ns(1);
 // Older delays say nothing about the load of the broker's machine.
 constexpr std::int64_t delays_valid_ns = ms_to_ns(10'000);
-// A longer backlog makes reads stale under Java too, so further changes need not wait for it.
-constexpr std::int64_t longest_backlog_ns = ms_to_ns(100);
-// What one of many new replicas costs a broker.
-constexpr std::int64_t new_log_ns = ms_to_ns(5);
+// What one of many partitions can cost a broker on a loaded machine.
+constexpr std::int64_t partition_ns = ms_to_ns(10);
+// The work on even one partition includes syncs, so on a busy disk it outlasts a linger. A deletion has the most syncs,
+// because the broker also rewrites its checkpoint files.
+constexpr std::int64_t least_work_ns = ms_to_ns(50), least_deletion_ns = ms_to_ns(100);
+// Without a limit, one huge change would slow down all others for minutes.
+constexpr std::int64_t longest_backlog_ns = ms_to_ns(5000);
+
+void add_work(MonoTime& free_at, std::uint64_t partitions, std::int64_t least_ns, MonoTime now) {
+  const auto counted =
+      static_cast<std::int64_t>(std::min<std::uint64_t>(partitions, longest_backlog_ns / partition_ns));
+  free_at = std::clamp(std::max(free_at, now) + counted * partition_ns, now + least_ns, now + longest_backlog_ns);
+}
 
 }  // namespace
-
-// The work on even one log includes syncs, so on a busy disk it outlasts a linger. A deletion has the most syncs,
-// because the broker also rewrites its checkpoint files.
-std::int64_t BrokerWork::Delays::work_ns(std::int64_t gained, std::int64_t linger_ns) const {
-  return gained < 0 ? longest_backlog_ns : std::max(2 * longest_wait_ns(linger_ns), gained * new_log_ns);
-}
 
 // Java's linger is followed by a commit, which takes about as long again on an overloaded machine.
 std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
@@ -38,6 +42,8 @@ std::int64_t BrokerWork::Delays::longest_wait_ns(std::int64_t linger_ns) const {
 void BrokerWork::follow(const NodeState& node, MonoTime now) {
   const PartitionIndexes& indexes = node.image.topics().indexes();
   if (!node.image_work.idle()) return;
+  if (const std::uint64_t moved = indexes.leader_changes() - std::exchange(leader_changes_, indexes.leader_changes()))
+    add_work(all_free_at_, moved, least_work_ns, now);
   if (std::exchange(replica_changes_, indexes.replica_changes()) == indexes.replica_changes()) return;
   auto next = brokers_.begin();
   for (const auto& [id, sets] : indexes.brokers()) next = std::next(brokers_.try_emplace(next, id));
@@ -45,8 +51,10 @@ void BrokerWork::follow(const NodeState& node, MonoTime now) {
     auto& [id, broker] = *at;
     const auto replicas = static_cast<std::int64_t>(indexes.broker(id).replica.size());
     if (const std::int64_t gained = replicas - std::exchange(broker.replicas, replicas); gained != 0) {
-      const std::int64_t work_ns = broker.delays.at(now).work_ns(gained, ms_to_ns(node.config.linger_ms));
-      broker.free_at = std::min(std::max(broker.free_at, now) + work_ns, now + longest_backlog_ns);
+      // On an overloaded machine, a new log can take as long as a deletion.
+      const auto new_log_ns = std::clamp(12 * broker.delays.at(now).slowness_ns, least_work_ns, least_deletion_ns);
+      const auto changed = static_cast<std::uint64_t>(std::abs(gained));
+      add_work(broker.free_at, changed, gained > 0 ? new_log_ns : least_deletion_ns, now);
     }
     at = replicas == 0 && node.image.cluster().broker(id) == nullptr ? brokers_.erase(at) : std::next(at);
   }
@@ -70,7 +78,7 @@ Forwarder BrokerWork::forwarder_of(const NodeState& node, const RequestContext& 
   if (at == brokers_.end() || (node.raft.voters.last().find(id) != nullptr && !last_fetch_under_alias(node, id)))
     return {id, envelope.arrival, linger_ns};
   const MonoTime latest = envelope.arrival + at->second.delays.at(envelope.now.mono).longest_wait_ns(linger_ns);
-  return {id, std::min(at->second.free_at, latest), linger_ns};
+  return {id, std::min(std::max(at->second.free_at, all_free_at_), latest), linger_ns};
 }
 
 void note_fetch_of_forwarder(NodeState& node, NodeId replica, Offset offset, MonoTime now) {

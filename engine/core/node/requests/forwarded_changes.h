@@ -3,11 +3,11 @@
 //
 // A read is stale for one of two reasons, and each has a wait of its own:
 // - The broker has not fetched the change yet. So the response waits for that fetch, and then for a moment more.
-// - The broker applies changes in order, and still creates or deletes the logs of earlier ones. That time depends on
-//   its disk, and it fetches on meanwhile, so nothing shows when it is done. For a while after its replicas have
-//   changed, each of its requests therefore waits as under Java, before the records are written. If the controller
-//   died during a wait after the commit, the broker would repeat the request, and the client would get an error for
-//   its own change.
+// - The broker applies changes in order, and still works on the partitions of earlier ones. That time depends on its
+//   disk, and it fetches on meanwhile, so nothing shows when it is done. For a while after it has got or lost replicas,
+//   or leaders have changed, its requests therefore wait as under Java, before their records are written. If the
+//   controller died during a wait after the commit, the broker would repeat the request, and the client would get an
+//   error for its own change.
 //
 // A request that changes nothing never waits. Each wait ends after controller.quorum.append.linger.ms, except the
 // second one on an overloaded machine, where Java's commits take longer too.
@@ -53,7 +53,6 @@ class BrokerWork {
     MonoTime valid_until{INT64_MIN};
 
     Delays at(MonoTime now) const { return now < valid_until ? *this : Delays{}; }
-    std::int64_t work_ns(std::int64_t gained, std::int64_t linger_ns) const;  // `gained` is negative for lost replicas
     std::int64_t longest_wait_ns(std::int64_t linger_ns) const;
   };
   struct Broker {
@@ -62,7 +61,8 @@ class BrokerWork {
     Delays delays;
   };
   std::map<NodeId, Broker> brokers_;
-  std::uint64_t replica_changes_ = 0;  // of the image, at the last call of follow()
+  MonoTime all_free_at_{};  // a new leader also makes work for the followers, so it counts for all brokers
+  std::uint64_t replica_changes_ = 0, leader_changes_ = 0;  // of the image, at the last call of follow()
 };
 
 // Call this when `replica` has asked for the records from `offset` on.

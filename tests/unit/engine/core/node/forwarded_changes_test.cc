@@ -17,7 +17,7 @@
 namespace hayward::core {
 namespace {
 
-constexpr std::int64_t linger_ms = 25, apply_ms = 1, longest_backlog_ms = 100;
+constexpr std::int64_t linger_ms = 25, apply_ms = 1;
 constexpr std::int32_t forwarder = 2, other = 3;
 
 class ForwardedChanges : public BrokerSlices {
@@ -82,16 +82,18 @@ class ForwardedChanges : public BrokerSlices {
     machine.advance_time_ms(1000);
     return waited_ms;
   }
-  // Forwards one change after the other, and returns how long each has waited, until one does not wait.
-  std::vector<std::int64_t> waits_in_a_row() {
-    for (std::vector<std::int64_t> waits;;) {
-      const Offset before = machine.disk.end();
+  // Forwards one change after the other, and returns when the last wait has ended.
+  std::int64_t ms_of_waiting_changes() {
+    for (std::int64_t ms = 0;; ms += linger_ms + apply_ms) {
+      const std::size_t before = machine.disk.batches.size();
       forward(quota("producer_byte_rate", ++changes));
-      const std::int64_t waited_ms = ms_until([&] { return machine.disk.end() > before; });
+      const std::int64_t waited_ms = ms_until([&] {
+        const auto& batches = machine.disk.batches;
+        return batches.size() > before && describe_batch(batches.back()->bytes).contains("ClientQuota");
+      });
       fetch(NodeId{forwarder});
       EXPECT_EQ(ms_until_answered(), apply_ms);
-      if (waited_ms == 0 || waits.size() > 10) return waits;
-      waits.push_back(waited_ms);
+      if (waited_ms != linger_ms) return ms + waited_ms;
     }
   }
   std::int64_t ms_until(const std::function<bool()>& condition) {
@@ -168,15 +170,27 @@ TEST_F(ForwardedChanges, AChangeWaitsNeitherForItsOwnReplicasNorForThoseOfOtherB
 // The broker's quick fetches say nothing about its disk.
 TEST_F(ForwardedChanges, ChangesWaitAsUnderJavaForAWhileAfterTheirBrokerHasGotOrLostReplicas) {
   create_topic("one", 1, {forwarder});
-  EXPECT_EQ(waits_in_a_row(), (std::vector{linger_ms, linger_ms - apply_ms}));
-  const std::vector longest{linger_ms, linger_ms, linger_ms, longest_backlog_ms - 3 * (linger_ms + apply_ms)};
-  create_topic("many", 100, {forwarder});
-  EXPECT_EQ(waits_in_a_row(), longest);
+  EXPECT_EQ(ms_of_waiting_changes(), 50);
   DeleteTopicsRequest deletion;
   deletion.timeout_ms = 30'000;
   deletion.topics.push_back(arena, {.name = "one"});
   machine.asked<DeleteTopicsResponse>(deletion);
-  EXPECT_EQ(waits_in_a_row(), longest);
+  EXPECT_EQ(ms_of_waiting_changes(), 100);
+  for (const char* name : {"a", "b"}) create_topic(name, 20, {forwarder});
+  EXPECT_EQ(ms_of_waiting_changes(), 400);
+  create_topic("huge", 1000, {forwarder});
+  finish();
+  EXPECT_EQ(ms_of_waiting_changes(), 5000);
+}
+
+TEST_F(ForwardedChanges, ChangesWaitForAWhileAfterLeadersHaveChanged) {
+  machine.config.partitions_per_slice = 20;
+  machine.restart_and_start();
+  create_topic("t", 20, {other, forwarder});
+  machine.advance_time_ms(1000);
+  expire({other});
+  finish();
+  EXPECT_EQ(ms_of_waiting_changes(), 100);
 }
 
 TEST_F(ForwardedChanges, ABrokerThatIsAlwaysBusyDelaysAChangeOnlyByTheLinger) {
@@ -196,8 +210,8 @@ TEST_F(ForwardedChanges, ABrokerThatHasBecomeSlowGetsMoreThanTheLingerButADistan
   forward_many(forwarder, 20, 20);
   EXPECT_EQ(wait_after_replicas(forwarder), 2 * linger_ms);
   create_topic("slow", 1, {forwarder});
-  machine.advance_time_ms(3 * linger_ms);
-  EXPECT_EQ(waits_in_a_row(), std::vector{linger_ms}) << "its work lasts twice as long too";
+  machine.advance_time_ms(90);
+  EXPECT_EQ(ms_of_waiting_changes(), 10) << "its work lasts twice as long too";
   machine.advance_time_ms(10'000);
   EXPECT_EQ(wait_after_replicas(forwarder), linger_ms) << "without recent delays, it gets Java's time";
   forward_many(forwarder, 20);
