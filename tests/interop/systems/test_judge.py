@@ -132,6 +132,13 @@ def test_a_spoiled_history_is_rejected(spoil):
         assert run.kinds() == SPOILED[spoil], seed
 
 
+@pytest.mark.parametrize("offset, kinds", [(-1, set()), (-1001, set()), (3, {"wrong offset"})])
+def test_a_record_may_be_acknowledged_without_its_offset(offset, kinds):
+    run = Run(0)
+    run.lines["one"][0] = f"acked {WIDE} 0 {offset} 0"
+    assert run.kinds() == kinds
+
+
 def test_a_group_may_read_records_again():
     run = Run(0)
     run.lines["one"] += [line for line in run.lines["one"] if line.startswith(f"read {WIDE} 7 ")][2:]

@@ -12,7 +12,7 @@ WIDE_PARTITIONS, LEDGER_PARTITIONS = 180, 6
 BURSTS, BURSTS_PARTITIONS = "bursts", 12  # the topic of burst.py, which no application reads
 ACKS_1, ACKS_ALL = "producer with acks=1", "producer with acks=all"  # the writers of that topic
 ABORTED = "aborted"  # the value of each record in an aborted transaction
-UNKNOWN_OFFSET = -1  # a broker can acknowledge a repeated batch without its offset
+UNKNOWN_OFFSETS = -1, -1001  # a repeated batch can be acknowledged without its offset; the second value is that of librdkafka
 
 
 def copy_topic(application):
@@ -104,7 +104,7 @@ def judge_acknowledged(history, logs):
         found = offsets.get((place, value))
         if not found:
             yield Finding("lost", application, f"{value} was acknowledged at {offset} of {place}", (place,))
-        elif offset not in (*found, UNKNOWN_OFFSET):
+        elif offset not in (*found, *UNKNOWN_OFFSETS):
             yield Finding("wrong offset", application, f"{value} was acknowledged at {offset} of {place}, not {found[0]}", (place,))
 
 
