@@ -244,8 +244,8 @@ def test_a_new_leader_is_asked_for_false_fences(cluster, jvm):
 
 def test_the_clean_up_spares_the_reused_brokers_of_an_earlier_run(cluster):
     controller = cluster.hayward(settings={"broker.session.timeout.ms": 2000})
-    run_load(controller, "--phases", "register,unfence,create,kill", "--brokers", 2, "--kill", 1, "--topics", 4, "--session-timeout", 2,
-             "--heartbeat-interval", 0.2, "--keep-brokers")
+    run_load(controller, "--phases", "register,unfence,create,kill", "--brokers", 2, "--kill", 1, "--topics", 4, "--replication-factor", 2,
+             "--session-timeout", 2, "--heartbeat-interval", 0.2, "--keep-brokers")
     found = report(controller, "--phases", "register,unfence,create", "--first-id", 1001, "--brokers", 3, "--topics", 5)
     assert found["removed"] == found["added"] == {"brokers": 2, "topics": 5}
     assert "reused 1 model broker of an earlier run" in found["verdict"]["warnings"][0]
