@@ -108,7 +108,7 @@ inline constexpr std::array known_mutants = {
     KnownMutant{Mutant::counts_removed_replicas, "counts_removed_replicas", "C25", 2, Fault::broker_kill,
                 Work::reassignments},
     KnownMutant{Mutant::writes_transactions, "writes_transactions", "C16", 1, Fault::count_, Work::everything},
-    KnownMutant{Mutant::trusts_unclean_replica, "trusts_unclean_replica", "C26", 2, Fault::broker_kill, Work::min_isr},
+    KnownMutant{Mutant::trusts_unclean_replica, "trusts_unclean_replica", "C26", 3, Fault::broker_kill, Work::min_isr},
     KnownMutant{Mutant::leads_in_failed_directory, "leads_in_failed_directory", "C27", 2, Fault::broker_directory,
                 Work::everything},
     KnownMutant{Mutant::fences_a_crowd, "fences_a_crowd", "H1", 3},
