@@ -37,12 +37,6 @@ MEANINGS = {
     "hayward.leader.election.spread":
         "With `true`, a partition whose leader fails goes to the in-sync replica with the fewest leaderships, instead of the next one. "
         "This [spreads the load](../internals/leases.md#who-leads-afterwards) of partitions that Java's controller has placed.",
-    "hayward.leader.moves.per.step":
-        "With 0, the leaderships of a controlled shutdown, a preferred election or a demotion move at once, as in "
-        "Kafka. With another number, a large move goes [in steps](../internals/leases.md#moves-in-steps), and a broker "
-        "gets about that many in each. Steps have two prices. Consumers with an old librdkafka, such as 2.1.1, can "
-        "silently stop reading some partitions. And a forwarded election blocks the other requests that its broker "
-        "forwards, so a new producer can wait up to 10 s for its id.",
     "hayward.log.format":
         "With `json`, each line that the controller logs is a JSON object.",
     "hayward.quorum.fast.failover":

@@ -65,8 +65,6 @@ struct WorkLimits {
   // A fence or a controlled shutdown of at most so many records is one step and one batch
   // (control/brokers/pending_broker_changes.cc).
   std::size_t records_per_whole_fence = max_records_per_batch;
-  // A planned move of so few leaderships needs no steps (control/partitions/planned_move.h).
-  std::size_t leaderships_at_once = 100;
 
   // A job that could have run in this many steps, but had to leave them to others, goes first.
   std::size_t max_skipped_steps = 8;

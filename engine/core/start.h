@@ -70,7 +70,6 @@ struct NodeConfig : WorkLimits {
   bool unstable_feature_versions = false;                     // unstable.feature.versions.enable
   CrashDetection crash_detection = CrashDetection::refused;   // hayward.broker.crash.detection
   bool spread_leaders = false;                                // hayward.leader.election.spread
-  std::size_t leaderships_per_step = 0;                       // hayward.leader.moves.per.step; 0: no steps
   AuthorizerConfig authorizer;                                // authorizer.class.name and the authorizer's own keys
   std::optional<std::string> delegation_token_secret_key;     // delegation.token.secret.key; absent: no tokens
   std::int64_t delegation_token_max_lifetime_ms = 604800000;  // delegation.token.max.lifetime.ms

@@ -33,7 +33,7 @@ def found_in_the_server(pattern):
 def test_each_own_key_has_a_meaning():
     in_the_table = {setting.name for setting in reference.own_settings()}
     no_settings = {"hayward.moving", "hayward.topic", "hayward.drain", "hayward.demote"}  # a mark, and prefixes
-    no_settings.add("hayward.jar")
+    no_settings |= {"hayward.jar", "hayward.leader.moves.per.step"}  # a file, and a key that the log names as ignored
     assert in_the_table | no_settings == found_in_the_server(r'"(hayward\.[a-z.]+[a-z])"'), "add the key to tools/server/config/kafka_keys.cc"
     assert in_the_table <= set(reference.MEANINGS), "explain the key in MEANINGS of tools/settings_reference.py"
 

@@ -196,8 +196,7 @@ HandlerContext handler_context(NodeState& node, const RequestContext& request) {
           &node.topic_defaults,
           &node.topic_rules,
           awaited_brokers_for_elections(node),
-          node.brokers.states.copied_directories(),
-          awaited_brokers_for_elections(node) != nullptr && node.planned_moves.has_room_for_request()};
+          node.brokers.states.copied_directories()};
 }
 
 std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const Bytes> frames, const Time& now,

@@ -26,7 +26,8 @@ enum class Job : std::uint8_t {
   requests,         // all other queued requests
   snapshot,
   unclean_elections,
-  planned_moves,  // moves leaderships away from brokers that still serve them
+  hand_over,  // takes the leaderships away from demoted brokers
+  preferred_elections,
   expired_tokens,
   survey,  // reads the image for the status page
   free_memory,

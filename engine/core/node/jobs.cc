@@ -56,13 +56,6 @@ bool has_long_request(const NodeState& node, const Time&) {
   return node.waiting.any(WaitFor::next_part) && image_is_ready(node) && (!node.active || commits_keep_up(node));
 }
 
-bool has_planned_move(const NodeState& node, const Time&) {
-  return node.planned_moves.has_turn() && image_is_ready(node) && commits_keep_up(node);
-}
-void run_planned_move(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
-  node.planned_moves.take_turn(node, budget, now, out);
-}
-
 bool can_write_snapshot(const NodeState& node, const Time& now) {
   const bool follows = !node.raft.led_epoch && node.raft.knows_high_watermark;
   if (node.stopping || !(node.active || follows || repairs_from_committed_state(node))) return false;
@@ -105,7 +98,9 @@ constexpr std::array<JobRow, job_count> job_rows = {{
     {Job::snapshot, can_write_snapshot, &WorkLimits::snapshot_slice_entries, write_snapshot_slice},
     {Job::unclean_elections, may_scan<Job::unclean_elections>, &WorkLimits::partitions_per_scan,
      scan_for_unclean_elections},
-    {Job::planned_moves, has_planned_move, &WorkLimits::partitions_per_slice, run_planned_move},
+    {Job::hand_over, may_scan<Job::hand_over>, &WorkLimits::partitions_per_scan, scan_for_demoted_leaders},
+    {Job::preferred_elections, may_scan<Job::preferred_elections>, &WorkLimits::partitions_per_scan,
+     scan_for_preferred_elections},
     {Job::expired_tokens, may_scan<Job::expired_tokens>, &WorkLimits::tokens_per_step, sweep_tokens},
     {Job::survey, can_survey, &WorkLimits::surveyed_per_step, continue_survey},
     {Job::free_memory, has_garbage, &WorkLimits::freed_per_step, free_garbage},
@@ -147,7 +142,6 @@ void start_job(Job job, NodeState& node, const Time& now, Effects& out) {
 void cancel_jobs_of_active_controller(NodeState& node) {
   stop_periodic_work(node.timers);
   node.jobs.due = {};
-  node.planned_moves.cancel(node);
   node.brokers.suspects.clear();
   node.brokers.late = {};
   node.brokers.stalled = {};

@@ -38,7 +38,6 @@
 #include "engine/core/node/job_queue.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/node_timers.h"
-#include "engine/core/node/planned_moves.h"
 #include "engine/core/node/requests/forwarded_changes.h"
 #include "engine/core/node/requests/voter_probe.h"
 #include "engine/core/node/requests/waiting_requests.h"
@@ -241,8 +240,7 @@ struct NodeState {
 
   JobQueue jobs;
   Timers timers;
-  std::uint32_t unclean_election_slot = 0;  // where the periodic scan for unclean elections continues
-  PlannedMoves planned_moves;
+  std::map<Job, std::uint32_t> scan_slots;  // where each scan of the partitions continues (periodic_work.h)
   HandOver hand_over;
   std::string denied;                           // the first denied permission of the present request; empty: none
   MonoTime next_denial_log{INT64_MIN};          // no denial of a client is logged before this time

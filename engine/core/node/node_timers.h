@@ -17,7 +17,6 @@ enum class Timer : std::uint8_t {
   unclean_election,    // unclean.leader.election.interval.ms
   preferred_election,  // leader.imbalance.check.interval.seconds
   hand_over,           // the next scan of the partitions that demoted brokers lead
-  planned_moves,       // their next step
   token_sweep,         // delegation.token.expiry.check.interval.ms
   jobs,                // fires immediately, for the next step of the jobs (jobs.h)
   stop_grace,          // how long a stopping node waits until it can send all waiting responses

@@ -26,14 +26,32 @@ void finish_period(NodeState& node, Job job, Timer timer, const Time& now, std::
   set_after(node.timers, timer, now, period_ms);
 }
 
+std::int64_t imbalance_check_ms(const NodeConfig& config) {
+  return config.auto_leader_rebalance_enable ? config.leader_imbalance_check_interval_s * 1000 : 0;
+}
+
+// Lets `elect` look at the next partitions. Returns true after the last one. Kafka's automatic election puts 1,000
+// partitions into a batch. Other jobs may not make this one smaller, because clients would see more changes of leaders.
+template <class Elect>
+bool scan(NodeState& node, Job job, WalkBudget& budget, const Time& now, Effects& out, Elect elect) {
+  budget.take_all();
+  std::optional<std::uint32_t> next;
+  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
+    PartitionChanges changes(context, records);
+    next = elect(node.scan_slots[job], node.config.partitions_per_scan, changes);
+  });
+  node.scan_slots[job] = next.value_or(0);
+  return !next;
+}
+
 }  // namespace
 
 void start_periodic_work(NodeState& node, const Time& now) {
-  node.unclean_election_slot = 0;
+  node.scan_slots.clear();
   node.hand_over = {};
   set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
   set_after(node.timers, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
-  plan_preferred_elections(node, now);
+  set_after(node.timers, Timer::preferred_election, now, imbalance_check_ms(node.config));
   set_after(node.timers, Timer::token_sweep, now, node.config.delegation_token_expiry_check_interval_ms);
 }
 
@@ -41,20 +59,13 @@ void note_due_periodic_work(NodeState& node, const Time& now) {
   if (!node.active) return;
   if (node.timers.take(Timer::no_op, now.mono)) node.jobs.due.set(Job::no_op);
   if (node.timers.take(Timer::unclean_election, now.mono)) node.jobs.due.set(Job::unclean_elections);
-  if (node.timers.take(Timer::preferred_election, now.mono))
-    node.planned_moves.add(PlannedMove::automatic_election(now.mono));
-  if (node.timers.take(Timer::hand_over, now.mono)) node.planned_moves.add(PlannedMove::demotion(now.mono));
-  if (node.timers.take(Timer::planned_moves, now.mono)) node.planned_moves.begin_step();
+  if (node.timers.take(Timer::preferred_election, now.mono)) node.jobs.due.set(Job::preferred_elections);
+  if (node.timers.take(Timer::hand_over, now.mono)) node.jobs.due.set(Job::hand_over);
   if (node.timers.take(Timer::token_sweep, now.mono)) node.jobs.due.set(Job::expired_tokens);
 }
 
-void plan_preferred_elections(NodeState& node, const Time& now) {
-  if (node.config.auto_leader_rebalance_enable)
-    set_after(node.timers, Timer::preferred_election, now, node.config.leader_imbalance_check_interval_s * 1000);
-}
-
 void plan_hand_over(NodeState& node, const Time& now) {
-  if (!node.active || node.planned_moves.count(PlannedMove::Kind::demotion) > 0 || !image_is_ready(node)) return;
+  if (!node.active || node.jobs.due.has(Job::hand_over) || !image_is_ready(node)) return;
   if (!node.hand_over.take_news(node.raft.log.end()) || node.timers.is_set(Timer::hand_over)) return;
   if (!MarkedBrokers(node.image.configs(), demote_mark).may_have_any()) return;
   node.timers.set(Timer::hand_over, std::max(now.mono, node.hand_over.pause_end));
@@ -75,14 +86,21 @@ void write_no_op(NodeState& node, WalkBudget& budget, const Time& now, Effects& 
 }
 
 void scan_for_unclean_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
-  std::optional<std::uint32_t> next;
-  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
-    PartitionChanges changes(context, records);
-    next = elect_unclean_leaders(node.unclean_election_slot, budget.take_all(), changes);
-  });
-  node.unclean_election_slot = next.value_or(0);
-  if (next) return;
+  if (!scan(node, Job::unclean_elections, budget, now, out, elect_unclean_leaders)) return;
   finish_period(node, Job::unclean_elections, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
+}
+
+void scan_for_preferred_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  if (!scan(node, Job::preferred_elections, budget, now, out, elect_preferred_leaders)) return;
+  finish_period(node, Job::preferred_elections, Timer::preferred_election, now, imbalance_check_ms(node.config));
+}
+
+void scan_for_demoted_leaders(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
+  // A successor that finds this controller writes no record, so only another scan can notice it.
+  if (awaited_brokers_for_elections(node) != nullptr) node.hand_over.known_end = no_offset;
+  if (!scan(node, Job::hand_over, budget, now, out, replace_demoted_leaders)) return;
+  node.jobs.due.set(Job::hand_over, false);
+  node.hand_over.pause_end = now.mono + ms_to_ns(HandOver::pause_ms);
 }
 
 void sweep_tokens(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {

@@ -20,7 +20,6 @@ AT_RUN_TIME = {"hayward.broker.crash.detection": "off", "hayward.quorum.fast.fai
                "hayward.topics.min.replication.factor": "1", "hayward.topics.name.pattern": ".*", "hayward.topics.protected": "kept"}
 IN_FILE_ONLY = {"hayward.http.events": "all", "hayward.http.listener": "127.0.0.1:9404", "hayward.http.topics": "all",
                 "hayward.io.backend": "epoll", "hayward.jvm.options.ignore": "jdk.tls.namedGroups", "hayward.leader.election.spread": "true",
-                "hayward.leader.moves.per.step": "8",
                 "hayward.history.bytes": "1000", "hayward.history.ms": "1000",
                 "hayward.log.format": "json", "hayward.set.aside.bytes": "1000", "hayward.set.aside.ms": "1000", "hayward.shards": "1",
                 "hayward.shards.pin": "false", "hayward.ssl.crl.location": "/etc/hayward/revoked.pem", "hayward.jmx.enable": "false"}

@@ -85,7 +85,6 @@ core::NodeConfig node_config(const BrokerLife::Options& options) {
   if (options.seed % 5 < 2) config.crash_detection = core::CrashDetection::off;
   config.partitions_per_slice = config.records_per_whole_fence = options.partitions_per_slice;
   config.brokers_per_slice = std::min(config.brokers_per_slice, options.partitions_per_slice);
-  if (options.seed % 2 == 1) config.leaderships_per_step = 8;
   if (options.elr) bootstrap_feature(config, "eligible.leader.replicas.version", 1);
   return config;
 }

@@ -113,7 +113,6 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
   if (options_.seed % 4 == 3) config.crash_detection = core::CrashDetection::disconnected;
   if (options_.seed % 3 == 1) config.leader_imbalance_check_interval_s = 5;
   config.spread_leaders = options_.seed % 3 == 0;
-  if (options_.seed % 5 >= 3) config.leaderships_at_once = config.leaderships_per_step = 1;
   config.max_idle_interval_ms = setting_.max_idle_ms;
   config.snapshot_interval_ms = setting_.snapshot_interval_ms;
   config.snapshot_bytes = setting_.snapshot_bytes;

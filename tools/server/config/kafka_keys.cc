@@ -34,7 +34,6 @@ constexpr Key own_keys[] = {
     {"hayward.jmx.enable", Type::boolean, "false", "", Use::honoured},
     {"hayward.jvm.options.ignore", Type::list, "", "", Use::honoured},
     {"hayward.leader.election.spread", Type::boolean, "false", "", Use::honoured},
-    {"hayward.leader.moves.per.step", Type::integer, "0", "[0,...]", Use::honoured},
     {"hayward.log.format", Type::string, "text", "[text, json]", Use::honoured},
     {"hayward.quorum.fast.failover", Type::boolean, "true", "", Use::honoured},
     {"hayward.set.aside.bytes", Type::long_integer, "2147483648", "[0,...]", Use::honoured},

@@ -218,6 +218,7 @@ class KeyChecks {
     std::string note = "unknown key " + shown_key(name, value) + " in the configuration: it has no effect";
     if (core::resembles_mark(name))
       note += "; a mark works only as a cluster-wide config, which `hayward replicas` sets";
+    else if (name == "hayward.leader.moves.per.step") note += "; leaderships move at once, as in Kafka";
     else if (const auto nearest = nearest_key(name); !nearest.empty())
       note += "; did you mean " + std::string(nearest) + "?";
     notes_.push_back(std::move(note));

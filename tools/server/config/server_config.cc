@@ -106,7 +106,6 @@ void read_controller(Settings& s, core::NodeConfig& node) {
   node.crash_detection =
       core::parse_crash_detection(s.text("hayward.broker.crash.detection")).value_or(node.crash_detection);
   node.spread_leaders = s.boolean("hayward.leader.election.spread");
-  s.integer("hayward.leader.moves.per.step", node.leaderships_per_step);
   node.delete_topic_enable = s.boolean("delete.topic.enable");
   node.auto_leader_rebalance_enable = s.boolean("auto.leader.rebalance.enable");
   node.unstable_feature_versions = s.boolean("unstable.feature.versions.enable");

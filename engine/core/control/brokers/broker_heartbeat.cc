@@ -7,7 +7,6 @@
 
 #include "engine/core/control/brokers/broker_change_records.h"
 #include "engine/core/control/partitions/eligibility.h"
-#include "engine/core/control/partitions/planned_move.h"
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
 #include "schemas/records/broker_registration_change_record.h"
@@ -226,26 +225,12 @@ HeartbeatOutcome answer_before_slices(const Heartbeat& heartbeat, BrokerChangeKi
   return outcome;
 }
 
-// A shutdown that an earlier active controller has begun has had its time, so it is completed at once.
-bool begins_steps(const Heartbeat& heartbeat) {
-  const std::size_t leaderships = heartbeat.context.image.topics().led_by(heartbeat.broker.id).size();
-  return !heartbeat.broker.in_controlled_shutdown && needs_steps(heartbeat.context.config, leaderships);
-}
-
-HeartbeatOutcome handle(const Heartbeat& heartbeat, bool stops_in_steps, RecordList& records) {
+HeartbeatOutcome handle(const Heartbeat& heartbeat, RecordList& records) {
   const BrokerHeartbeatRequest& request = heartbeat.request;
   const ControlState current = current_state(heartbeat);
-  // The steps may have moved the last leadership, but the other brokers do not know that yet.
-  const bool goes_on = stops_in_steps && current == ControlState::unfenced;
-  const ControlState next = goes_on ? ControlState::controlled_shutdown : next_state(heartbeat, current);
+  const ControlState next = next_state(heartbeat, current);
   const BrokerChangeKind work = work_of(heartbeat, current, next);
   std::vector<DirectoryId> offline_dirs = newly_offline(heartbeat, records.metadata_version());
-  if (work == BrokerChangeKind::controlled_shutdown && offline_dirs.empty() && (goes_on || begins_steps(heartbeat))) {
-    add_controlled_shutdown_record(heartbeat.broker, records);
-    HeartbeatOutcome outcome = answer_from_current_state(heartbeat, request.current_metadata_offset);
-    outcome.begins_steps = !goes_on;
-    return outcome;
-  }
   const PartitionUpdate update = add_records(heartbeat, work, offline_dirs, records);
   if (update == PartitionUpdate::in_slices) return answer_before_slices(heartbeat, work, std::move(offline_dirs));
   const bool removed_from_isrs = update == PartitionUpdate::removed_from_isrs;
@@ -279,7 +264,7 @@ std::optional<Heartbeat> look_up(const HandlerContext& context, const BrokerStat
 }  // namespace
 
 HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerStates& states,
-                                  const BrokerHeartbeatRequest& request, RecordList& records, bool stops_in_steps) {
+                                  const BrokerHeartbeatRequest& request, RecordList& records) {
   const std::optional<Heartbeat> heartbeat = look_up(context, states, request);
   if (!heartbeat) {
     HeartbeatOutcome outcome;
@@ -292,7 +277,7 @@ HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerSta
   if (from_before_crash || is_being_removed_from_isrs(context, request.broker_id)) {
     return answer_from_current_state(*heartbeat, request.current_metadata_offset);
   }
-  return handle(*heartbeat, stops_in_steps, records);
+  return handle(*heartbeat, records);
 }
 
 std::optional<BrokerStateUpdate> note_late_heartbeat(const HandlerContext& context, const BrokerStates& states,

@@ -20,17 +20,14 @@ struct HeartbeatOutcome {
   std::optional<BrokerStateUpdate> update;         // for BrokerStates::apply(); nullopt if the response is an error
   BrokerChangeKind work = BrokerChangeKind::none;  // a change of the broker that must be made in slices
   std::vector<DirectoryId> lost_directories{};     // offline directories whose partitions must be changed in slices
-  bool begins_steps = false;                       // a planned move must take the broker out of its ISRs
 };
 
 // Error: stale_broker_epoch (the broker is not registered, has another epoch, or has shut down). If the metadata offset
 // is lower than in an earlier heartbeat, the heartbeat changes nothing. While the broker is being removed from ISRs in
 // slices, a heartbeat begins no other change, but its metadata offset is recorded. In both cases the response reports
 // the current state.
-// The same holds while the broker `stops_in_steps`, unless it reports a failed disk: then the rest is done at once.
 HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerStates& states,
-                                  const messages::BrokerHeartbeatRequest& request, RecordList& records,
-                                  bool stops_in_steps = false);
+                                  const messages::BrokerHeartbeatRequest& request, RecordList& records);
 
 // Handles a heartbeat that has waited too long and is answered with request_timed_out. The heartbeat still shows that
 // the broker is alive, and its metadata offset is recorded. Returns nullopt if this incarnation of the broker is not

@@ -39,7 +39,7 @@ class Eligibility {
 
   // Whether the broker is registered and unfenced, and is not leaving the cluster.
   bool is_active(NodeId broker) const;
-  // During the steps of its controlled shutdown, a broker is not active, but still in some ISRs.
+  // During the slices of its controlled shutdown, a broker is not active, but still in some ISRs.
   bool is_stopping(NodeId broker) const;
   // Whether `broker` is a replica of the partition, is active, and has the replica in an online directory.
   bool may_lead(const Partition& partition, NodeId broker) const;

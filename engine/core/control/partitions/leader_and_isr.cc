@@ -152,19 +152,31 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
   });
 }
 
-bool elect_preferred_leader(const Partition& partition, Election election, PartitionChanges& changes) {
+bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes) {
   if (changes.now(partition).has_preferred_leader()) return true;
   // Any election replaces a stopping leader, also if the preferred replica cannot lead.
   const bool was_stopping = Eligibility(changes.context()).is_stopping(changes.now(partition).leader);
-  return elect_leader(partition, election, changes) && (!was_stopping || changes.now(partition).has_preferred_leader());
+  return elect_leader(partition, Election::requested, changes) &&
+         (!was_stopping || changes.now(partition).has_preferred_leader());
 }
 
-void replace_demoted_leader(const Partition& partition, PartitionChanges& changes) {
+std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
+                                                     PartitionChanges& changes) {
+  return visit_slice({changes.topics().imbalanced()}, from, max_partitions, changes,
+                     [&](const Partition& partition) { elect_leader(partition, Election::preferred, changes); });
+}
+
+std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
+                                                     PartitionChanges& changes) {
+  std::vector<PartitionRange> led;
+  for (const NodeId broker : changes.demoted().all()) led.push_back(changes.topics().led_by(broker));
   const Eligibility eligibility(changes.context());
-  const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
-    return !changes.demoted().has(node) && eligibility.may_lead(partition, node);
+  return visit_slice(led, from, max_partitions, changes, [&](const Partition& partition) {
+    const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
+      return !changes.demoted().has(node) && eligibility.may_lead(partition, node) && !eligibility.is_awaited(node);
+    });
+    if (has_successor) elect_leader(partition, Election::hand_over, changes);
   });
-  if (has_successor) elect_leader(partition, Election::hand_over, changes);
 }
 
 }  // namespace hayward::core

@@ -50,12 +50,16 @@ void update_leader_and_isr(const Partition& partition, const ChangedBrokers& bro
 // like generate_leader_and_isr_updates.
 std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size_t max_partitions,
                                                    PartitionChanges& changes);
+// The same for partitions that their preferred replica does not lead, although it could.
+std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
+                                                     PartitionChanges& changes);
+// The same for partitions that a demoted broker leads, if another replica can take over and would learn of that.
+std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
+                                                     PartitionChanges& changes);
 
 // Returns false if nothing changes.
 bool elect_leader(const Partition& partition, Election election, PartitionChanges& changes);
-// Returns false if the preferred replica is not available.
-bool elect_preferred_leader(const Partition& partition, Election election, PartitionChanges& changes);
-// Gives a partition that a demoted broker leads to an active replica in the ISR that is not demoted, if there is one.
-void replace_demoted_leader(const Partition& partition, PartitionChanges& changes);
+// For a request. Returns false if the preferred replica is not available.
+bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes);
 
 }  // namespace hayward::core

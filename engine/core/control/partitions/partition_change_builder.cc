@@ -215,11 +215,11 @@ bool PartitionChangeBuilder::can_elect_last_known_leader() const {
 }
 
 PartitionChangeBuilder::Elected PartitionChangeBuilder::elect() const {
-  const bool is_promise = election_ == Election::promised;
+  const bool is_requested = election_ == Election::requested;
   const bool wants_first =
-      (election_ == Election::preferred || is_promise) && !replicas_.empty() && !rules_.demoted.has(replicas_[0]);
+      (election_ == Election::preferred || is_requested) && !replicas_.empty() && !rules_.demoted.has(replicas_[0]);
   if (wants_first && is_valid_leader(replicas_[0])) {
-    const bool is_absent = is_promise ? eligibility_.is_overdue(replicas_[0]) : eligibility_.is_awaited(replicas_[0]);
+    const bool is_absent = is_requested ? eligibility_.is_overdue(replicas_[0]) : eligibility_.is_awaited(replicas_[0]);
     if (!is_absent) return {replicas_[0]};
   }
   const bool may_stay = is_valid_leader(partition_.leader);

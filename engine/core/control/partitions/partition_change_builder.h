@@ -21,7 +21,7 @@ namespace hayward::core {
 // Each kind of election chooses a demoted broker only if it cannot choose another one.
 enum class Election : std::uint8_t {
   preferred,  // elects the first replica if it may lead, otherwise like `online`
-  promised,   // like `preferred`, but also elects a broker for which a planned move would wait
+  requested,  // like `preferred`, but as in Kafka, also elects a broker that has not found this controller yet
   online,     // keeps the leader if possible, otherwise elects a replica of the ISR, or of the ELR if the ISR is empty
   unclean,    // like `online`, but as a last resort elects any active replica, which can lose records
   hand_over,  // replaces a demoted leader by a replica that is not demoted, otherwise like `online`

@@ -80,8 +80,6 @@ struct HandlerContext {
   const AwaitedBrokers* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
   // Brokers have copied the logs of these directories to new ones. In ascending order.
   std::span<const LostDirectory> copied_directories{};
-  // Whether a planned move would take over the preferred elections of `awaited_brokers`.
-  bool can_postpone_elections = false;
 };
 
 // Kafka's error text for a user operation that is too large.

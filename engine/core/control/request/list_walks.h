@@ -36,9 +36,7 @@ class KeptContext {
                  first.denied,
                  first.topic_defaults,
                  first.topic_rules,
-                 first.awaited_brokers,
-                 /*copied_directories=*/{},
-                 first.can_postpone_elections} {
+                 first.awaited_brokers} {
     request_.listener = arena.copy(request_.listener);
     if (request_.client_id) request_.client_id = arena.copy(*request_.client_id);
   }

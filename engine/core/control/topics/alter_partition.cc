@@ -77,7 +77,7 @@ ErrorCode check(const HandlerContext& context, NodeId sender, const Partition& p
     return ErrorCode::invalid_request;
   const Eligibility eligibility(context);
   for (const BrokerState& member : state.isr) {
-    // A follower that waits for a step of its shutdown must not keep others in or out of the ISR.
+    // A follower that waits for a slice of its shutdown must not keep others in or out of the ISR.
     const NodeId id = member.broker_id;
     if (is_eligible(context, eligibility, member)) continue;
     if (id == partition.leader || !partition.in_isr(id) || !eligibility.is_stopping(id))

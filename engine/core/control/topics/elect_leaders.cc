@@ -7,7 +7,6 @@
 
 #include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/control/partitions/partition_changes.h"
-#include "engine/core/control/partitions/planned_move.h"
 #include "engine/core/control/request/api_error.h"
 #include "engine/core/control/request/error_responses.h"
 #include "engine/core/control/topics/topic_name.h"
@@ -32,18 +31,11 @@ bool is_needed(const Partition& partition, Election election) {
   return election == Election::preferred ? !partition.has_preferred_leader() : !partition.has_leader();
 }
 
-// A request that a failover has interrupted is usually back before the brokers' heartbeats.
-Election preferred_election(const HandlerContext& context, const ElectLeadersRequest& request) {
-  const MonoTime deadline = PlannedMove::deadline_of_request(context.request.arrival, request.timeout_ms);
-  const bool can_wait = context.can_postpone_elections && has_later_step(context.request.now.mono, deadline);
-  return can_wait ? Election::promised : Election::preferred;
-}
-
 ErrorCode elect(const Partition& partition, const ElectLeadersRequest& request, PartitionChanges& changes) {
   Election election = *election_of_type(request.election_type);
   if (!is_needed(changes.now(partition), election)) return ErrorCode::election_not_needed;
   if (election == Election::preferred) {
-    const bool is_elected = elect_preferred_leader(partition, preferred_election(changes.context(), request), changes);
+    const bool is_elected = elect_preferred_leader(partition, changes);
     return is_elected ? ErrorCode::none : ErrorCode::preferred_leader_not_available;
   }
   if (changes.context().request.client_id == choosing_client_id) election = Election::chosen;
@@ -112,10 +104,6 @@ ElectLeadersResponse elect_leaders(const HandlerContext& context, const ElectLea
   WalkBudget unlimited(SIZE_MAX);
   elections.step(context, unlimited, records);
   return elections.response;
-}
-
-bool elects_preferred_leaders(const ElectLeadersRequest& request) {
-  return election_of_type(request.election_type) == Election::preferred;
 }
 
 bool ListedElections::has_known_type(const Request& request) {

@@ -24,8 +24,6 @@ namespace hayward::core {
 messages::ElectLeadersResponse elect_leaders(const HandlerContext& context,
                                              const messages::ElectLeadersRequest& request, RecordList& records);
 
-bool elects_preferred_leaders(const messages::ElectLeadersRequest& request);
-
 // The elections of a request without a list, in steps (node/requests/walk_in_parts.h). A preferred election looks only
 // at partitions whose leader is not the preferred replica, an unclean election only at partitions without a leader. The
 // image must not change until the response is encoded.

@@ -90,8 +90,7 @@ Outcome refuse_envelope(const HandlerCall& outer, ErrorCode error) {
 }
 
 bool will_append(WaitFor wait) {
-  return wait == WaitFor::busy_broker || wait == WaitFor::replay || wait == WaitFor::broker_removal ||
-         wait == WaitFor::planned_move;
+  return wait == WaitFor::busy_broker || wait == WaitFor::replay || wait == WaitFor::broker_removal;
 }
 
 // Unpacks the client's request, passes it to `handle(HandlerCall&) -> Outcome`, and wraps the response.
@@ -140,7 +139,6 @@ Outcome forward(HandlerCall& call, Handle&& handle) {
   wrapped.errors = std::move(outcome.errors);
   wrapped.refusal_errors = std::move(outcome.refusal_errors);
   wrapped.leaving_broker = outcome.leaving_broker;
-  wrapped.move = outcome.move;
   wrapped.forwarder = outcome.forwarder;
   if (outcome.wait == WaitFor::replay)
     wrapped.refusal = wrap(call, ErrorCode::none, outcome.refusal, outcome.wait).response;

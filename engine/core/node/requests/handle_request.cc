@@ -109,7 +109,6 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
                          .response = std::move(outcome.response),
                          .end = node.raft.log.end(),
                          .broker = outcome.leaving_broker,
-                         .move = outcome.move,
                          .parts = std::move(outcome.parts),
                          .refusal = std::move(outcome.refusal),
                          .errors = std::move(outcome.errors),

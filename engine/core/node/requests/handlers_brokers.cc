@@ -53,12 +53,10 @@ Outcome handle_broker_heartbeat(HandlerCall& call) {
     return refuse_request(call, request, ErrorCode::request_timed_out);
   }
   const BrokerIncarnation broker{request.broker_id, request.broker_epoch};
-  const HeartbeatOutcome decided = broker_heartbeat(call.handler(), brokers.states, request, call.records,
-                                                    call.node.planned_moves.is_stopping(broker));
+  const HeartbeatOutcome decided = broker_heartbeat(call.handler(), brokers.states, request, call.records);
   Outcome outcome = encode_and_append(call, request, decided.response);
   if (outcome.refused) return outcome;
   if (decided.update) brokers.states.apply(*decided.update, call.out);
-  if (decided.begins_steps) call.node.planned_moves.add(PlannedMove::shutdown(broker, call.now.mono));
   brokers.work.add(decided.work, broker);
   brokers.work.add_offline_directories(broker, decided.lost_directories);
   note_broker_change(call);

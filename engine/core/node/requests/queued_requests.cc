@@ -61,8 +61,8 @@ bool authorizer_keeps_up(const NodeState& node) {
 bool must_wait_for_commits(const NodeState& node, ImageUse use) {
   if (use != ImageUse::changes_for_user || !node.active) return false;
   if (!authorizer_keeps_up(node)) return true;
-  const bool has_slices =
-      !node.brokers.work.idle() || node.planned_moves.has_turn() || node.waiting.any(WaitFor::next_part);
+  const bool has_slices = !node.brokers.work.idle() || node.waiting.any(WaitFor::next_part) ||
+                          node.jobs.due.has(Job::hand_over) || node.jobs.due.has(Job::preferred_elections);
   const auto uncommitted = static_cast<std::size_t>(node.raft.log.end().value - node.raft.committed.value);
   return (has_slices && !commits_keep_up(node)) || uncommitted > node.config.max_uncommitted_records;
 }

@@ -36,7 +36,6 @@ struct Outcome {
   ErrorCode unsent_error = ErrorCode::none;
   WaitFor wait = WaitFor::commit;
   BrokerIncarnation leaving_broker{};     // for WaitFor::broker_removal: the broker that must be removed first
-  std::uint64_t move = 0;                 // for WaitFor::planned_move: its number
   Buffer response;                        // header and body
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: handles the request in parts
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
@@ -222,13 +221,6 @@ void note_refused_items(const HandlerCall& call, const Request& request, const R
 // call.records is empty.
 template <class Request>
 Outcome append_decided(HandlerCall& call, const Request& request, Outcome outcome) {
-  if constexpr (requires { request.election_type; }) {
-    if (const auto move = call.node.planned_moves.add_request(call.handler(), request, call.records)) {
-      outcome.wait = WaitFor::planned_move;
-      outcome.move = *move;
-      return outcome;
-    }
-  }
   const ErrorCode error = append_records(call.node, call.records, call.now, call.out, call.pace, &call.context);
   if (call.node.image_work.change) {
     outcome.wait = WaitFor::replay;

@@ -48,8 +48,8 @@ void WaitingRequests::send_committed(Offset high_watermark, MonoTime now, ErrorC
 void WaitingRequests::connection_closed(ConnectionId connection) {
   fetches.connection_closed(connection);
   for (const WaitFor reason :
-       {WaitFor::commit, WaitFor::linger, WaitFor::busy_broker, WaitFor::broker_removal, WaitFor::planned_move,
-        WaitFor::leader, WaitFor::next_part, WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
+       {WaitFor::commit, WaitFor::linger, WaitFor::busy_broker, WaitFor::broker_removal, WaitFor::leader,
+        WaitFor::next_part, WaitFor::replay, WaitFor::broker_turn, WaitFor::turn}) {
     std::erase_if(list(reason), [&](const WaitingRequest& waiting) { return waiting.connection == connection; });
   }
 }

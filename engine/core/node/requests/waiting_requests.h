@@ -53,7 +53,6 @@ enum class WaitFor : std::uint8_t {
   linger,          // the response is committed; the broker that has forwarded the request applies the records first
   busy_broker,     // the request is handled again when that broker is done with earlier changes (forwarded_changes.h)
   broker_removal,  // the response is ready; the unregistered broker must first leave all its partitions
-  planned_move,    // the response is ready; its leaders are elected in steps (planned_moves.h)
   leader,          // the request is handled again when this node knows a leader (waiting_for_leader.h)
   voter,           // the request is handled again when the new voter has answered (voter_probe.h)
   next_part,       // the request is long; each part is handled in its own event (long_requests.h)
@@ -71,7 +70,6 @@ struct WaitingRequest {
   std::unique_ptr<KeptRequest> request{};
   Offset end{0};                          // for WaitFor::commit: all records below this offset must be committed first
   BrokerIncarnation broker{};             // for WaitFor::broker_removal: the broker that must be removed first
-  std::uint64_t move = 0;                 // for WaitFor::planned_move: its number
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: the remaining parts
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
   ErrorCounts errors{};                   // those in `response`

@@ -9,9 +9,9 @@ from tests.harness.recovery_guide import hayward
 from tests.harness.replicas import Replicas
 from tests.harness.trio import Trio, consume
 
-CHECK_S, STEP = 1, 100
+CHECK_S, CROWDED = 1, 100
 SETTINGS = {"broker.session.timeout.ms": 600000, "auto.leader.rebalance.enable": "false",
-            "leader.imbalance.check.interval.seconds": CHECK_S, "hayward.leader.moves.per.step": 8}
+            "leader.imbalance.check.interval.seconds": CHECK_S}
 PLACED = [f"placed-{number}" for number in range(6)]
 
 
@@ -34,50 +34,47 @@ def wait_for_leaders(trio, topics, expected):
 
 def use_one_directory(broker):
     """With several, a broker reports where new replicas are, and can repeat that seconds later. Such a report replaces a
-    leader that is shutting down, without waiting for a step."""
+    leader that is shutting down, in a batch of its own."""
     write_properties(broker.config, {**broker.settings, "log.dirs": broker.data})
 
 
-def check_steps(trio, since):
-    """A pause of the machine can only stretch the steps."""
-    times = [r["timestamp"] for r in trio.records("PartitionChangeRecord", since=since) if r["data"].get("leader", -2) >= 0]
-    assert times[-1] - times[0] >= 900
+def check_one_batch(trio, since):
+    times = {r["timestamp"] for r in trio.records("PartitionChangeRecord", since=since) if r["data"].get("leader", -2) >= 0}
+    assert len(times) == 1
 
 
 def leave_and_return_without_rebalancing(trio, crowded):
     since = trio.end_offset()
     trio.stop(1)
-    check_steps(trio, since)
+    check_one_batch(trio, since)
     wait_for_leaders(trio, PLACED, {2: 18, 3: 18})
-    wait_for_leaders(trio, [crowded], {2: STEP})
+    wait_for_leaders(trio, [crowded], {2: CROWDED})
     trio.start(1)
     trio.wait_all_in_sync()
     time.sleep(3 * CHECK_S)
     assert 1 not in leaders(trio, [*PLACED, crowded])
     since = trio.end_offset()
     told = trio.tool("leader-election", "--election-type", "preferred", "--all-topic-partitions")
-    assert "Successfully completed" in told.out and told.out.count(crowded) == STEP
-    check_steps(trio, since)
+    assert "Successfully completed" in told.out and told.out.count(crowded) == CROWDED
+    check_one_batch(trio, since)
 
 
-def leave_and_return_in_steps(trio, crowded):
+def leave_and_return_with_rebalancing(trio, crowded):
     controller = trio.controller
     controller.stop()
     write_properties(controller.config, {**controller.settings, "auto.leader.rebalance.enable": "true",
                                          "hayward.leader.election.spread": "true"})
     controller.start().wait_ready()
-    topics, balanced = [*PLACED, crowded], {1: STEP + 12, 2: 12, 3: 12}
+    topics, balanced = [*PLACED, crowded], {1: CROWDED + 12, 2: 12, 3: 12}
     wait_for_leaders(trio, topics, balanced)
     trio.wait_all_in_sync()
     trio.stop(1)
     wait_until("broker 1 leads nothing", lambda: 1 not in leaders(trio, topics), 60, 0.3)
     counts = leaders(trio, topics)
     assert abs(counts[2] - counts[3]) <= 12, counts  # 12 partitions have only one other replica
-    since = trio.end_offset()
     trio.start(1)
     wait_for_leaders(trio, topics, balanced)
     trio.wait_all_in_sync()
-    check_steps(trio, since)
 
 
 def retire_broker_3(trio, folder):
@@ -108,8 +105,8 @@ def test_a_broker_leaves_returns_and_is_retired(cluster, jvm):
     for topic in PLACED:
         trio.tool("topics", "--create", "--topic", topic, "--partitions", 6, "--replication-factor", 2)
     wait_for_leaders(trio, PLACED, {1: 12, 2: 12, 3: 12})
-    crowded = trio.create([(1, 2, 3)] * STEP)  # one neighbour is the next replica of all of them
+    crowded = trio.create([(1, 2, 3)] * CROWDED)  # one neighbour is the next replica of all of them
     leave_and_return_without_rebalancing(trio, crowded)
-    leave_and_return_in_steps(trio, crowded)
+    leave_and_return_with_rebalancing(trio, crowded)
     trio.tool("topics", "--delete", "--topic", crowded)
     retire_broker_3(trio, cluster.folder)

@@ -33,7 +33,7 @@ constexpr std::string_view data_topics[] = {"data-1", "data-2", "data-3", "risky
 constexpr std::string_view min_isr_values[] = {"1", "2", "2", "3"};
 constexpr std::string_view min_isr_key = "min.insync.replicas";
 constexpr std::size_t max_partitions = 8;
-constexpr std::int32_t election_timeout_ms = 900;  // enough for a few steps
+constexpr std::int32_t election_timeout_ms = 900;
 constexpr std::int8_t topic_resource = 2, broker_resource = 4;
 constexpr std::int8_t set_config = 0, delete_config = 1;
 

@@ -141,9 +141,7 @@ class RandomOperator {
   void elect() {
     const auto both = [](const HandlerContext& c, RecordList& r) {
       PartitionChanges changes(c, r);
-      for (const Partition& partition : changes.topics().imbalanced())
-        elect_preferred_leader(partition, Election::preferred, changes);
-      return 0;
+      return elect_preferred_leaders(0, SIZE_MAX, changes);
     };
     cluster_.run(both);
     cluster_.run(both);

@@ -306,13 +306,13 @@ class MovesAfterFailover : public AfterFailover, public ::testing::WithParamInte
         .configs.push_back(arena, {arena.copy("hayward.demote." + std::to_string(id)), 0, "true"});
     EXPECT_EQ(machine.asked<IncrementalAlterConfigsResponse>(request).responses[0].error_code, ErrorCode::none);
   }
-  void elect(std::int32_t timeout_ms = 30'000, std::uint32_t connection = client) {
+  void elect() {
     ElectLeadersRequest request;
     for (const char* name : {"t", "u"})
       request.topic_partitions.push_back(arena, {.topic = name}).partitions.push_back(arena, PartitionIndex{0});
     if (!GetParam()) request.topic_partitions = decltype(request.topic_partitions)::null();
-    request.timeout_ms = timeout_ms;
-    machine.ask(connection, request);
+    request.timeout_ms = 30'000;
+    machine.ask(client, request);
     finish();
   }
   Ids leaders_after(std::int64_t ms) {
@@ -330,48 +330,29 @@ class MovesAfterFailover : public AfterFailover, public ::testing::WithParamInte
 };
 INSTANTIATE_TEST_SUITE_P(Both, MovesAfterFailover, ::testing::Bool());
 
-TEST_P(MovesAfterFailover, EachElectionWaitsOnlyForItsOwnBroker) {
-  hear(3);
+TEST_P(MovesAfterFailover, ARequestedElectionDoesNotWaitForAHeartbeat) {
+  const std::size_t before = machine.disk.batches.size();
   elect();
-  EXPECT_EQ(leaders_after(0), (Ids{1, 3}));
-  EXPECT_EQ(leaders_after(2000), (Ids{1, 3}));
-  EXPECT_EQ(result_of_t(), std::nullopt);
-  hear(2);
-  EXPECT_EQ(leaders_after(300), (Ids{2, 3}));
   EXPECT_EQ(result_of_t(), ErrorCode::none);
+  EXPECT_EQ(leaders_after(0), (Ids{2, 3}));
+  EXPECT_EQ(changes_per_batch(before), std::vector<std::size_t>{2});
 }
 
-TEST_P(MovesAfterFailover, AnElectionThatWouldFailAnywayDoesNotWait) {
+TEST_P(MovesAfterFailover, ARequestedElectionRefusesABrokerThatJavaWouldHaveFenced) {
   hear(3);
-  demote(2);
+  pass(9001);
+  expire({2});
+  ASSERT_FALSE(broker(2).fenced);
   elect();
   EXPECT_EQ(result_of_t(), refused);
-}
-
-TEST_P(MovesAfterFailover, AnElectionWaitsOnlyWithinItsTimeoutAndTheFirstSession) {
-  elect(1500);
-  EXPECT_EQ(leaders_after(1000), (Ids{1, 1}));
-  EXPECT_EQ(result_of_t(), refused);
-  elect();
-  ASSERT_EQ(fenced_after(8001, 1), Ids{});
-  EXPECT_EQ(result_of_t(), std::nullopt);
-  EXPECT_EQ(leaders_after(300), (Ids{1, 1}));
-  EXPECT_EQ(result_of_t(), refused);
-}
-
-TEST_P(MovesAfterFailover, AnElectionThatCannotWaitElectsNoLateBroker) {
-  for (const std::uint32_t connection : {1U, 2U, 3U, 4U}) elect(30'000, client + connection);
-  elect();
-  EXPECT_EQ(result_of_t(), refused);
-  EXPECT_EQ(leaders_after(0), (Ids{1, 1}));
+  EXPECT_EQ(leaders_after(0), (Ids{1, 3}));
 }
 
 TEST_P(MovesAfterFailover, ADemotedBrokerLeadsUntilItsSuccessorHasArrived) {
   demote(1);
   EXPECT_EQ(leaders_after(2000), (Ids{1, 1}));
   hear(2);
-  EXPECT_EQ(leaders_after(300), (Ids{2, 1}));
-  EXPECT_EQ(leaders_after(10'000), (Ids{2, 2}));
+  EXPECT_EQ(leaders_after(1000), (Ids{2, 2}));
 }
 
 TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {

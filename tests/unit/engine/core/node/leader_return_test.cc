@@ -55,15 +55,6 @@ TEST_F(ReturnOfLeaders, HasBatchesAsLargeAsKafkas) {
   EXPECT_EQ(changes_per_batch(before), (std::vector<std::size_t>{1000, 200}));
 }
 
-TEST_F(ReturnOfLeaders, CanGoInSteps) {
-  machine.config.leaderships_per_step = 8;
-  lose_and_return(500);
-  catch_up(0, 500);
-  EXPECT_EQ(led_after_s(period_s), 8u);
-  EXPECT_EQ(led_after_s(1), 32u);
-  EXPECT_EQ(led_after_s(9), 250u);
-}
-
 TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
   lose_and_return(6);
   catch_up(0, 4);
@@ -71,13 +62,6 @@ TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
   EXPECT_EQ(partition("t", 4).leader, NodeId{2});
   catch_up(4, 5);
   EXPECT_EQ(led_after_s(period_s), 3u) << "partition 5 is still behind";
-}
-
-TEST_F(ReturnOfLeaders, ReplicasThatAreBehindDoNotUseUpAStep) {
-  machine.config.leaderships_per_step = 8;
-  lose_and_return(500);
-  catch_up(200, 500);
-  EXPECT_EQ(led_after_s(period_s), 8u);
 }
 
 TEST_F(ReturnOfLeaders, CanBeSwitchedOff) {

@@ -72,7 +72,6 @@ TEST_F(MarksOfBrokers, TheHandOverGoesInSlicesAndContinuesAfterAFailover) {
   finish();
   configure("hayward.demote.1");
   const std::size_t before = led_by(1);
-  for (std::size_t tried = slice; tried < before; tried += slice) ASSERT_EQ(run_slice(), "");
   EXPECT_EQ(changes_in(run_slice()), slice);
   machine.flush();
   ASSERT_EQ(led_by(1), before - slice);
