@@ -13,8 +13,8 @@ MEANINGS = {
         "Which [evidence of a crash](../operating/failures.md#choose-a-mode) fences a broker before its session times out. "
         "`refused`: its kernel closes the controller's connection to it, and accepts no new one, and no proxy is between. "
         "`silent`: also a machine that does not "
-        "answer. `observe`: only logs and counts what `silent` would do. `disconnected`: like `refused`, but closed connections are "
-        "enough, too. `off`: none, and the controller never connects to a broker. A cluster-wide config overrides it at run time.",
+        "answer. `observe`: only logs and counts what `silent` would do. "
+        "`off`: none, and the controller never connects to a broker. A cluster-wide config overrides it at run time.",
     "hayward.http.events":
         "With `auto`, a [secured controller](../operating/monitoring.md#who-can-see-what) hides callers and the events of settings and "
         "security on its status page. `all` shows [every line of the log](controller.md#what-the-page-shows).",

@@ -111,10 +111,9 @@ struct ConnectionNews {
   enum class Kind : std::uint8_t {
     heartbeats,
     fetches,
-    closed_by_peer,
-    closed_here,  // this controller has closed the connection, or moves it to another shard
+    closed,  // or this controller moves it to another shard
   };
-  Kind kind = Kind::closed_here;
+  Kind kind = Kind::closed;
   ConnectionId connection{};
   BrokerIncarnation broker{no_node, BrokerEpoch{-1}};  // only heartbeats tell the epoch
   ClientAddress address{};

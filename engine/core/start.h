@@ -27,10 +27,9 @@ struct AuthorizerConfig {
 // Which evidence fences a broker before its lease ends.
 enum class CrashDetection : std::uint8_t {
   off,
-  refused,       // its kernel has closed the watch connection and its own ones, and its port accepts no new one
-  disconnected,  // also: its connections are closed, and it does not connect again
-  silent,        // like `refused`, and also: its kernel does not answer, and it sends no requests
-  observe,       // only logs and counts what `silent` would do
+  refused,  // its kernel has closed the watch connection and its own ones, and its port accepts no new one
+  silent,   // like `refused`, and also: its kernel does not answer, and it sends no requests
+  observe,  // only logs and counts what `silent` would do
 };
 
 inline constexpr std::int32_t default_fetch_timeout_ms = 2000;

@@ -202,7 +202,6 @@ void Connection::close(CloseReason reason, const std::string& detail) {
   if (!is_open()) return;
   state_ = State::closing;
   host_.on_closing(*this, reason, detail);
-  if (reason == CloseReason::peer_closed && host_.events.closed_by_peer) host_.events.closed_by_peer(id_);
   if (host_.events.closed) host_.events.closed(id_);
   close_when_unused();
 }

@@ -18,24 +18,16 @@
 namespace hayward::core {
 namespace {
 
-// An absence counts after this many polls, so that a pause of this controller counts as one, however long it was.
-constexpr int needed_polls = 10;
-constexpr std::int64_t poll_interval_ns = ms_to_ns(100);
 // Usually the witnesses are only a moment late, which is not worth a line in the log.
 constexpr std::int64_t witnesses_overdue_ns = ms_to_ns(1000);
 
 std::string finding_of(const CrashEvidence& evidence, MonoTime now) {
-  const std::string host = to_host_text(evidence.address);
-  const std::string port = "its port " + std::to_string(evidence.port) + " at " + host;
+  const std::string port = "its port " + std::to_string(evidence.port) + " at " + to_host_text(evidence.address);
   const std::string ago = std::to_string((now - evidence.since) / ms_to_ns(1)) + " ms ago, and ";
   const std::string text = "broker " + std::to_string(evidence.broker.id.value) + " (epoch " +
                            std::to_string(evidence.broker.epoch.value) + ") seems to have crashed: ";
-  switch (evidence.kind) {
-    case CrashEvidence::Kind::closed: return text + port + " closed the connection " + ago + "accepts no new one";
-    case CrashEvidence::Kind::silent: return text + port + " timed out " + ago + "still does not answer";
-    case CrashEvidence::Kind::absent: break;
-  }
-  return text + "its connections from " + host + " were closed " + ago + "it has not connected again";
+  if (evidence.kind == CrashEvidence::Kind::silent) return text + port + " timed out " + ago + "still does not answer";
+  return text + port + " closed the connection " + ago + "accepts no new one";
 }
 
 bool was_heard_after(const NodeState& node, NodeId id, MonoTime time) {
@@ -94,24 +86,6 @@ void note_watch_news(NodeState& node, const WatchNews& news, const Time& now, Ef
     suspect(node, *evidence);
     start_job(Job::early_fences, node, now, out);
   }
-}
-
-MonoTime poll_absence(NodeState& node, const Time& now) {
-  if (!node.active || node.brokers.watch.mode() != CrashDetection::disconnected) return mono_never;
-  Absence& absence = node.brokers.absence;
-  const std::optional<CrashEvidence> evidence = node.brokers.watch.evidence_of_absence(now.mono);
-  if (!evidence) {
-    absence.since = mono_never;
-    return mono_never;
-  }
-  if (std::exchange(absence.since, evidence->since) != evidence->since) absence.polls = -1;
-  else if (now.mono < absence.poll_at) return absence.poll_at;
-  if (++absence.polls == needed_polls && now.mono >= absence.allowed_from) {
-    absence.allowed_from = now.mono + ms_to_ns(node.config.broker_session_timeout_ms);
-    suspect(node, *evidence);
-  }
-  absence.poll_at = absence.polls < needed_polls ? now.mono + poll_interval_ns : mono_never;
-  return absence.poll_at;
 }
 
 bool can_fence_crashed(const NodeState& node, const Time& /*now*/) {

@@ -10,8 +10,6 @@ namespace hayward::core {
 // Keeps the evidence until the job can use it, or until it is outdated. Each attempt that fails brings new evidence, so
 // a decision that has lacked a witness is soon made again.
 void note_watch_news(NodeState& node, const WatchNews& news, const Time& now, Effects& out);
-// For CrashDetection::disconnected. Call this after each event. Returns when to call it again.
-MonoTime poll_absence(NodeState& node, const Time& now);
 
 // The job (jobs.h). It decides on one broker at a time, and only while no other broker is leaving its ISRs, so that it
 // sees which replicas remain.

@@ -176,6 +176,7 @@ void follow_image(NodeState& node, const Time& now, Effects& out) {
     out.push_back(LogLine{LogLevel::info, std::string(key) + " is now " + std::string(value)});
   };
   if (before.crash_detection != switches.crash_detection) tell(crash_detection_key, name(switches.crash_detection));
+  if (switches.has_removed_mode && !before.has_removed_mode) out.push_back(LogLine{LogLevel::warn, removed_mode_text});
   if (before.fast_failover != switches.fast_failover)
     tell(fast_failover_key, switches.fast_failover ? "true" : "false");
 }
@@ -197,7 +198,7 @@ MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
   node.brokers.replica_work.follow(node, now.mono);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);
-  return std::min(poll_absence(node, now), node.brokers.late.poll(node, now.mono, out));
+  return node.brokers.late.poll(node, now.mono, out);
 }
 
 // Sends the shards the data that they need to answer fetches. This data must not name this node as the leader before

@@ -119,14 +119,6 @@ struct ImageWork {
   bool idle() const { return !undoing && !batch && !change; }
 };
 
-// How many polls have found the only absent broker still absent (fence_crashed.h).
-struct Absence {
-  MonoTime since = mono_never;
-  int polls = 0;
-  MonoTime poll_at = mono_never;
-  MonoTime allowed_from{INT64_MIN};  // this weak evidence fences at most one broker in a session
-};
-
 // The brokers that send heartbeats, but no longer apply the metadata log (brokers/stalled_brokers.cc).
 class StalledBrokers {
  public:
@@ -156,7 +148,6 @@ struct ActiveBrokers {
   LateBrokers late;
   StalledBrokers stalled;
   ObservedFences observed;
-  Absence absence;
   BrokerWork replica_work;
   BrokersAhead ahead;
   std::vector<CrashSuspect> suspects;  // evidence of crashes that has not been used yet, the oldest first

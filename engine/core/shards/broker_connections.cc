@@ -40,13 +40,11 @@ std::optional<ConnectionNews> BrokerConnections::note(const Request& request) {
   return news;
 }
 
-std::optional<ConnectionNews> BrokerConnections::closed(ConnectionId connection, bool by_peer) {
+std::optional<ConnectionNews> BrokerConnections::closed(ConnectionId connection) {
   if (find(connection) == nullptr) return std::nullopt;
   const BrokerIncarnation broker = std::exchange(by_slot_[connection.slot], Known{}).broker;
   if (broker.id < NodeId{0}) return std::nullopt;
-  return ConnectionNews{.kind = by_peer ? ConnectionNews::Kind::closed_by_peer : ConnectionNews::Kind::closed_here,
-                        .connection = connection,
-                        .broker = broker};
+  return ConnectionNews{.kind = ConnectionNews::Kind::closed, .connection = connection, .broker = broker};
 }
 
 }  // namespace hayward::core

@@ -17,7 +17,7 @@ class BrokerConnections {
   bool may_be_news(const Request& request) const;
   // The caller must have checked may_be_news(), and that the client may do CLUSTER_ACTION.
   std::optional<ConnectionNews> note(const Request& request);
-  std::optional<ConnectionNews> closed(ConnectionId connection, bool by_peer);
+  std::optional<ConnectionNews> closed(ConnectionId connection);
 
  private:
   struct Known {

@@ -118,8 +118,6 @@ struct NetEvents {
   std::function<void(const core::Request& request)> request;
   // Called once when a connection has closed, possibly from within close_connection.
   std::function<void(core::ConnectionId connection)> closed;
-  // If set, it is called before `closed` when the other side has closed or reset the connection.
-  std::function<void(core::ConnectionId connection)> closed_by_peer = {};
 
   // `owner`, `handed_over` and `moved_connection_closed` are set only if there is more than one shard. `owner` returns
   // the shard to which the connection of `request` belongs, or nullopt if it belongs to this shard. If `owner` returns

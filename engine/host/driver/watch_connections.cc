@@ -22,16 +22,15 @@ NetEvents with_connection_news(NetEvents events, std::function<bool(const core::
     if (!connections->may_be_news(request) || !is_allowed(request)) return;
     if (const auto news = connections->note(request)) tell(*news);
   };
-  const auto end = [connections, tell](core::ConnectionId connection, bool by_peer) {
-    if (const auto news = connections->closed(connection, by_peer)) tell(*news);
+  const auto end = [connections, tell](core::ConnectionId connection) {
+    if (const auto news = connections->closed(connection)) tell(*news);
   };
   events.request = [note, next = std::move(events.request)](const core::Request& request) {
     note(request);
     next(request);
   };
-  events.closed_by_peer = [end](core::ConnectionId connection) { end(connection, true); };
   events.closed = [end, next = std::move(events.closed)](core::ConnectionId connection) {
-    end(connection, false);
+    end(connection);
     next(connection);
   };
   if (!events.owner) return events;
@@ -40,7 +39,7 @@ NetEvents with_connection_news(NetEvents events, std::function<bool(const core::
     const std::optional<std::uint16_t> shard = next(request);
     if (shard) {
       note(request);
-      end(request.connection, false);
+      end(request.connection);
     }
     return shard;
   };

@@ -132,6 +132,23 @@ def test_a_mistake_in_the_file_holds_and_is_reported_everywhere(cluster):
     assert metrics['hayward_topic_rule{name="hayward.topics.protected",source="file"}'] == metrics["hayward_faulty_topic_rules"] == 1
 
 
+def test_removed_settings_stop_nothing_and_the_log_says_what_applies(cluster):
+    mode, instead = "hayward.broker.crash.detection", "no longer exists, so refused applies instead"
+    node = cluster.hayward(settings={**PATIENT, mode: "disconnected", "hayward.leader.moves.per.step": 8})
+    node.wait_for_log("active controller")
+    for told in (node.log(), check(node, {})):
+        assert instead in told and "it has no effect; leaderships move at once, as in Kafka" in told
+    with Connection(node.port) as connection:
+        assert alter(connection, BROKER, "", mode, "disconnected") is None
+    assert node.stop() == 0
+    write_properties(node.config, {**node.settings, mode: "silent"})
+    since = len(node.log())
+    node.start().wait_ready().wait_for_log(instead, 60, since)
+    eventually(node, ("status", "--json"), 0, '"refused"')
+    with Connection(node.port) as connection:
+        assert alter(connection, BROKER, "", "hayward.topics.protected", "kept") is None
+
+
 def test_status_counts_in_slices_and_only_what_the_caller_may_describe(cluster):
     http, count = free_port(), 9000
     node = cluster.hayward(settings={**PATIENT, "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

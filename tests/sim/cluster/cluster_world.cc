@@ -110,7 +110,6 @@ core::NodeConfig ClusterWorld::config_of(Id id) const {
   config.broker_heartbeat_interval_ms = setting_.heartbeat_ms;
   if (options_.seed % 4 == 0) config.crash_detection = core::CrashDetection::off;
   if (options_.seed % 8 == 2) config.crash_detection = core::CrashDetection::silent;
-  if (options_.seed % 4 == 3) config.crash_detection = core::CrashDetection::disconnected;
   if (options_.seed % 3 == 1) config.leader_imbalance_check_interval_s = 5;
   config.spread_leaders = options_.seed % 3 == 0;
   config.max_idle_interval_ms = setting_.max_idle_ms;

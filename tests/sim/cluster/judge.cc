@@ -175,7 +175,7 @@ void Judge::after(Machine& machine, const core::Event* event, const core::Effect
     }
     const auto* persist = std::get_if<core::PersistQuorumState>(&effect);
     if (persist != nullptr && persist->state.voted != no_node) voted(machine);
-    if (const auto* line = std::get_if<core::LogLine>(&effect)) check_crashed(machine, seen, line->text);
+    if (const auto* line = std::get_if<core::LogLine>(&effect)) check_crashed(machine, line->text);
     seen.log.note(effect);
   }
   disks_[machine.id()] = seen.log.view();

@@ -155,7 +155,7 @@ class Judge : public MachineWatch {
   void check_vote(Machine& machine, Seen& seen, const core::QuorumState& durable);
   void observe_role(Machine& machine, Seen& seen, const core::NodeView& view);
   void check_expired(Machine& machine, Seen& seen, const core::LeasesExpired& expired);
-  void check_crashed(Machine& machine, Seen& seen, const std::string& line);
+  void check_crashed(Machine& machine, const std::string& line);
   void observe(Machine& machine, Seen& seen);
   void observe_image(Machine& machine, Seen& seen, const core::Image& image);
   void check_message(Machine& machine, Seen& seen, const core::Effect& effect);

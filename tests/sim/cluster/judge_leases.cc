@@ -70,7 +70,7 @@ void Judge::handled(Machine& machine, std::uint16_t shard, const core::Request& 
 }
 
 // L11: only evidence fences a broker before its lease ends. The evidence is compared with what has really happened.
-void Judge::check_crashed(Machine& machine, Seen& seen, const std::string& line) {
+void Judge::check_crashed(Machine& machine, const std::string& line) {
   if (!line.contains(") seems to have crashed: ") || line.contains("; waiting, because ")) return;
   const auto number_after = [&](std::string_view word) {
     return std::stoll(line.substr(line.find(word) + word.size()));
@@ -89,12 +89,10 @@ void Judge::check_crashed(Machine& machine, Seen& seen, const std::string& line)
   using enum core::CrashDetection;
   const core::CrashDetection mode =
       core::switches_in_force(machine.config(), machine.node().image().configs()).crash_detection;
-  const bool is_absent = line.contains("has not connected again"), is_silent = line.contains("does not answer");
-  if (mode == off || mode == observe || (is_absent && mode != disconnected) || (is_silent && mode != silent))
+  const bool is_silent = line.contains("does not answer");
+  if (mode == off || mode == observe || (is_silent && mode != silent))
     report(claim + "its settings do not allow this evidence");
-  if (!is_absent && !is_silent && has_looked_alive(broker)) report(claim + "its kernel has not closed its port");
-  if (is_absent && silence_of(machine, seen, broker).ns < ms_to_ns(1000))
-    report(claim + "it has had no time to connect again");
+  if (!is_silent && has_looked_alive(broker)) report(claim + "its kernel has not closed its port");
 }
 
 void Judge::check_expired(Machine& machine, Seen& seen, const core::LeasesExpired& expired) {

@@ -23,8 +23,7 @@ constexpr Key keys[] = {
 };
 
 constexpr Key own_keys[] = {
-    {"hayward.broker.crash.detection", Type::string, "refused", "[off, refused, disconnected, silent, observe]",
-     Use::honoured},
+    {"hayward.broker.crash.detection", Type::string, "refused", "[off, refused, silent, observe]", Use::honoured},
     {"hayward.history.bytes", Type::long_integer, "1073741824", "[0,...]", Use::honoured},
     {"hayward.history.ms", Type::long_integer, "172800000", "[0,...]", Use::honoured},
     {"hayward.http.events", Type::string, "auto", "[auto, all]", Use::honoured},

@@ -7,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/patterns/topic_pattern.h"
 #include "engine/core/control/configs/own_configs.h"
+#include "engine/core/control/configs/switches.h"
 #include "engine/core/node/zk_migration.h"
 #include "engine/core/topic_rule_names.h"
 #include "tools/server/config/listeners.h"
@@ -176,6 +177,8 @@ class KeyChecks {
   }
 
   void check_known(const Key& key, const std::string& name, const std::string& value) {
+    if (name == core::crash_detection_key && trim(value) == core::removed_mode)
+      return notes_.push_back(core::removed_mode_text);
     if (!check_type(key, name, value)) return;
     switch (key.use) {
       case Use::refused:

@@ -101,7 +101,6 @@ void BrokerWatch::follow(NodeId id, Effects& out) {
     set_news(known, {});
     known.watch = std::move(watch);
     known.is_settled = false;
-    absent_.erase(id);
   }
   if (broker == nullptr && known.links.empty()) brokers_.erase(id);
 }
@@ -122,7 +121,6 @@ void BrokerWatch::note_end_of_leader(NodeId leader, MonoTime now) {
 }
 
 void BrokerWatch::activate() {
-  absent_.clear();
   for (auto& [id, known] : brokers_) known.is_settled = known.has_doubted = false;
 }
 
@@ -148,7 +146,6 @@ void BrokerWatch::open(Known& known, const ConnectionNews& news, MonoTime now) {
   known.compare_scales();  // not when a link closes, because the proof must outlast the broker
   if (news.kind == Kind::heartbeats) ++heartbeat_connections_;
   known.is_settled = false;
-  absent_.erase(news.broker.id);
 }
 
 void BrokerWatch::forget(Known& known, ConnectionId connection) {
@@ -162,9 +159,7 @@ void BrokerWatch::forget(Known& known, ConnectionId connection) {
 void BrokerWatch::close(Known& known, const ConnectionNews& news, MonoTime now) {
   const bool was_connected = known.is_connected();
   forget(known, news.connection);
-  if (!was_connected || known.is_connected()) return;
-  known.gone_at = now;
-  if (known.watch && news.kind == Kind::closed_by_peer) absent_.insert(news.broker.id);
+  if (was_connected && !known.is_connected()) known.gone_at = now;
 }
 
 bool BrokerWatch::note(const WatchNews& news, MonoTime now) {
@@ -257,28 +252,12 @@ std::optional<CrashEvidence> BrokerWatch::evidence_of_watch(NodeId id, bool is_a
   return still_holds(evidence) ? std::optional(evidence) : std::nullopt;
 }
 
-std::optional<CrashEvidence> BrokerWatch::evidence_of_absence(MonoTime now) const {
-  const Known* known = absent_.size() == 1 ? find(*absent_.begin()) : nullptr;
-  if (known == nullptr || !known->watch) return std::nullopt;
-  const CrashEvidence evidence{.broker = known->watch->broker,
-                               .kind = CrashEvidence::Kind::absent,
-                               .since = known->gone_at,
-                               .tried_at = now,
-                               .quiet_from = known->gone_at,
-                               .address = known->watch->address};
-  return still_holds(evidence) ? std::optional(evidence) : std::nullopt;
-}
-
 bool BrokerWatch::still_holds(const CrashEvidence& evidence) const {
   const NodeId id = evidence.broker.id;
   const Known* known = find(id);
   if (known == nullptr || !known->watch || known->watch->broker != evidence.broker || known->is_settled) return false;
-  switch (evidence.kind) {
-    case CrashEvidence::Kind::closed: return state_of(id) == State::closed && !known->is_connected();
-    case CrashEvidence::Kind::silent: return state_of(id) == State::silent;
-    case CrashEvidence::Kind::absent: return mode_ == CrashDetection::disconnected && absent_.contains(id);
-  }
-  return false;
+  if (evidence.kind == CrashEvidence::Kind::silent) return state_of(id) == State::silent;
+  return state_of(id) == State::closed && !known->is_connected();
 }
 
 void BrokerWatch::settle(NodeId id) { brokers_.at(id).is_settled = true; }

@@ -44,7 +44,6 @@ struct CrashEvidence {
   enum class Kind : std::uint8_t {
     closed,  // the watch connection has ended with FIN, the port accepts no new one, and the broker has none of its own
     silent,  // neither the watch connection nor a new attempt was answered
-    absent,  // the broker has closed its connections, and has not come back
   };
   BrokerIncarnation broker;
   Kind kind = Kind::closed;
@@ -74,14 +73,12 @@ class BrokerWatch {
   void learn_address(BrokerIncarnation broker, const ClientAddress& address, WindowScale proven_scale, Effects& out);
   // The leader has closed a connection of this standby with FIN. On a combined node, its broker ends with it.
   void note_end_of_leader(NodeId leader, MonoTime now);
-  // Brokers that have left a standby are not absent.
+  // A new active controller decides again on all evidence.
   void activate();
 
   // Returns what the last news of the broker's watch connection proves in the present mode.
   // A broker `is_awaited` if it has not found this controller yet.
   std::optional<CrashEvidence> evidence_of_watch(NodeId id, bool is_awaited, MonoTime now) const;
-  // Returns nullopt unless exactly one broker is absent. If several are, the network is the more likely cause.
-  std::optional<CrashEvidence> evidence_of_absence(MonoTime now) const;
   bool still_holds(const CrashEvidence& evidence) const;
   // The evidence has been used. There is none against this broker until its watch connection is open again, or it has
   // connected.
@@ -159,7 +156,6 @@ class BrokerWatch {
   // How many brokers are, or have been, watched at this address and port.
   std::map<WatchedEndpoint, std::size_t> watched_endpoints_;
   std::set<NodeId> without_address_;
-  std::set<NodeId> absent_;
   std::uint64_t addresses_missed_ = 0;
   std::size_t heartbeat_connections_ = 0;
 };

@@ -13,7 +13,7 @@ namespace hayward::core {
 namespace {
 
 // In the order of CrashDetection.
-constexpr std::array<std::string_view, 5> detection_names = {"off", "refused", "disconnected", "silent", "observe"};
+constexpr std::array<std::string_view, 4> detection_names = {"off", "refused", "silent", "observe"};
 
 std::optional<bool> parse_boolean(std::string_view text) {
   constexpr ConfigKey key{.name = fast_failover_key, .type = ConfigType::boolean, .default_value = {}};
@@ -24,6 +24,7 @@ std::optional<bool> parse_boolean(std::string_view text) {
 }  // namespace
 
 std::optional<CrashDetection> parse_crash_detection(std::string_view text) {
+  if (trim(text) == removed_mode) return CrashDetection::refused;
   const auto* found = std::ranges::find(detection_names, trim(text));
   if (found == detection_names.end()) return std::nullopt;
   return static_cast<CrashDetection>(found - detection_names.begin());
@@ -34,8 +35,10 @@ std::string_view name(CrashDetection mode) { return detection_names.at(static_ca
 Switches switches_in_force(const NodeConfig& file, const Configs& configs) {
   Switches switches{file.crash_detection, file.fast_failover};
   const ConfigMap& cluster = configs.of(ConfigResourceType::broker, "");
-  if (const auto stored = cluster.find(crash_detection_key); stored != cluster.end())
+  if (const auto stored = cluster.find(crash_detection_key); stored != cluster.end()) {
     switches.crash_detection = parse_crash_detection(stored->second).value_or(file.crash_detection);
+    switches.has_removed_mode = trim(stored->second) == removed_mode;
+  }
   if (const auto stored = cluster.find(fast_failover_key); stored != cluster.end())
     switches.fast_failover = parse_boolean(stored->second).value_or(file.fast_failover);
   return switches;
@@ -44,8 +47,7 @@ Switches switches_in_force(const NodeConfig& file, const Configs& configs) {
 std::optional<std::string> why_switch_is_invalid(std::string_view name, std::string_view value) {
   const bool is_mode = name == crash_detection_key;
   if (is_mode ? parse_crash_detection(value).has_value() : parse_boolean(value).has_value()) return std::nullopt;
-  return is_mode ? "String must be one of: off, refused, disconnected, silent, observe"
-                 : "Expected value to be either true or false";
+  return is_mode ? "String must be one of: off, refused, silent, observe" : "Expected value to be either true or false";
 }
 
 }  // namespace hayward::core

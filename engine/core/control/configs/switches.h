@@ -15,10 +15,14 @@ class Configs;
 
 inline constexpr std::string_view crash_detection_key = "hayward.broker.crash.detection";
 inline constexpr std::string_view fast_failover_key = "hayward.quorum.fast.failover";
+inline constexpr std::string_view removed_mode = "disconnected";
+inline constexpr const char* removed_mode_text =
+    "the mode disconnected of hayward.broker.crash.detection no longer exists, so refused applies instead";
 
 struct Switches {
   CrashDetection crash_detection = CrashDetection::off;
   bool fast_failover = false;
+  bool has_removed_mode = false;  // in the cluster-wide config
 };
 
 Switches switches_in_force(const NodeConfig& file, const Configs& configs);

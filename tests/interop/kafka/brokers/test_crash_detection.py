@@ -215,18 +215,12 @@ def test_a_fence_by_mistake_loses_no_record_with_acks_all_and_the_broker_returns
     assert site.logged("broker 3 was fenced by mistake") == 1
 
 
-def test_a_proxy_hides_a_crash_unless_closed_connections_are_enough(site):
-    """With the default setting, broker 3 only disappears behind its proxy: to the controller, this is the same as a crash."""
+def test_closed_connections_are_no_evidence_of_a_crash(site):
+    """Broker 3 only disappears behind its proxy: to the controller, this is the same as a crash."""
     since, suspicions = site.wait_watched(), site.logged(SUSPICION)
     with site.quorum.without(3):
         time.sleep(3)
     assert not site.fenced(since) and site.logged(SUSPICION) == suspicions
-
-    site.start_controllers({"hayward.broker.crash.detection": "disconnected"})
-    since = site.wait_watched()
-    site.trio.kill(3)
-    site.wait_fenced(3, since)
-    wait_until("the reason is logged", lambda: site.logged("it has not connected again; fencing it now"))
 
 
 def start_lone_broker(cluster, version, settings):

@@ -37,14 +37,14 @@ class BrokerAlias : public WatchedBrokers {
 TEST_F(BrokerAlias, ItsConnectionIsThatOfTheBroker) {
   const WatchNews attempt = end_watch(combined, {pure});
   EXPECT_FALSE(fences(attempt));
-  machine.step(ConnectionNews{Kind::closed_by_peer, fetches, {alias, BrokerEpoch{-1}}});
+  machine.step(ConnectionNews{Kind::closed, fetches, {alias, BrokerEpoch{-1}}});
   EXPECT_TRUE(fences(attempt));
 }
 
 TEST_F(BrokerAlias, TheFetchesOfTheVoterDoNotHideTheProof) {
   const ConnectionId of_voter = connection_of(combined, Kind::fetches);
   machine.step(ConnectionNews{Kind::fetches, of_voter, incarnation(combined), address_of(combined), scales.heartbeats});
-  machine.step(ConnectionNews{Kind::closed_by_peer, fetches, {alias, BrokerEpoch{-1}}});
+  machine.step(ConnectionNews{Kind::closed, fetches, {alias, BrokerEpoch{-1}}});
   EXPECT_TRUE(fences(end_watch(combined, {pure})));
 }
 

@@ -214,7 +214,7 @@ TEST_F(FenceCrashed, ConnectionsThatComeAndGoDoNotHideTheOnesThatAWitnessUses) {
       const ConnectionId stray{slot, 0, 0};
       machine.step(
           ConnectionNews{slot % 2 == 0 ? Kind::fetches : Kind::heartbeats, stray, incarnation(id), address_of(id)});
-      machine.step(ConnectionNews{Kind::closed_by_peer, stray, incarnation(id)});
+      machine.step(ConnectionNews{Kind::closed, stray, incarnation(id)});
     }
   }
   EXPECT_TRUE(fences(evidence(1)));
@@ -234,24 +234,20 @@ TEST_F(FenceCrashed, AClusterWideConfigOverridesTheFile) {
   EXPECT_TRUE(fences(evidence(1)));
 }
 
-TEST_F(FenceCrashed, AnAbsenceFencesOneBrokerInItsMode) {
+TEST_F(FenceCrashed, TheStoredModeDisconnectedMeansRefused) {
   set_mode("disconnected");
-  const auto is_fenced_after = [&](std::int32_t id, std::int64_t ms) {
-    machine.advance_time_ms(1);
-    hear(3);
-    machine.advance_time_ms(ms - 1);
-    finish();
-    return broker(id).fenced;
-  };
+  log.clear();
+  restart(CrashDetection::off);
+  watch_all();
+  EXPECT_TRUE(log.contains("no longer exists, so refused applies instead")) << log;
+  EXPECT_EQ(report().crash_detection, "refused");
   disconnect(1);
-  disconnect(2);
-  EXPECT_FALSE(is_fenced_after(1, 2000)) << "two absent brokers point to the network";
-  connect(2, address_of(2));
-  EXPECT_FALSE(is_fenced_after(1, 900));
-  EXPECT_TRUE(is_fenced_after(1, 100));
-  EXPECT_EQ(register_broker(1, 52).error_code, ErrorCode::duplicate_broker_registration);
-  disconnect(2);
-  EXPECT_FALSE(is_fenced_after(2, 2000)) << "only one in a session";
+  for (int second = 0; second < 3; ++second) {
+    machine.advance_time_ms(1000);
+    hear(3);
+    finish();
+  }
+  EXPECT_FALSE(broker(1).fenced);
 }
 
 TEST_F(FenceCrashed, OnlyANewHeartbeatUnfencesAndThenOnlyTheLeaseCounts) {

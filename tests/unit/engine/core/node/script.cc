@@ -41,7 +41,7 @@ std::string claim_answer(const std::optional<Response>& response) {
 
 // Broker 100 opens or closes its connection for heartbeats.
 void tell_of_heartbeat_connection(Machine& machine, bool is_open) {
-  const auto kind = is_open ? ConnectionNews::Kind::heartbeats : ConnectionNews::Kind::closed_by_peer;
+  const auto kind = is_open ? ConnectionNews::Kind::heartbeats : ConnectionNews::Kind::closed;
   machine.step(ConnectionNews{kind, {50, 0, 0}, {NodeId{100}, BrokerEpoch{0}}});
 }
 

@@ -39,7 +39,7 @@ class WatchedBrokers : public BrokerSlices {
   }
   void disconnect(std::int32_t id) {
     for (const Kind kind : {Kind::fetches, Kind::heartbeats})
-      machine.step(ConnectionNews{Kind::closed_by_peer, connection_of(id, kind), incarnation(id)});
+      machine.step(ConnectionNews{Kind::closed, connection_of(id, kind), incarnation(id)});
   }
   void set_watch_state(std::int32_t id, State state) {
     machine.step(WatchNews{.broker = incarnation(id),

@@ -63,10 +63,10 @@ TEST(ServerConfig, SegmentsAreSmallerThanKafkasUnlessTheirSizeIsSet) {
   EXPECT_EQ(read_server_config(with("metadata.log.segment.bytes", "1073741824"))->log.segment_bytes, 1 << 30);
 }
 
-TEST(ServerConfig, ClosedConnectionsAloneFenceABrokerOnlyOnRequest) {
+TEST(ServerConfig, EachModeOfCrashDetectionIsRead) {
   using enum core::CrashDetection;
   EXPECT_EQ(read_server_config(minimal())->node.crash_detection, refused);
-  for (const auto& [value, mode] : {std::pair("off", off), std::pair("disconnected", disconnected),
+  for (const auto& [value, mode] : {std::pair("off", off), std::pair("disconnected", refused),
                                     std::pair("silent", silent), std::pair("observe", observe)})
     EXPECT_EQ(read_server_config(with("hayward.broker.crash.detection", value))->node.crash_detection, mode);
 }
