@@ -39,7 +39,7 @@ inline constexpr std::size_t max_observers = 10'000;
 // A request may raise the epoch by at most this much, unless it comes from a voter and there is no leader.
 inline constexpr std::int32_t max_epoch_jump = 10'000;
 // For this many sessions after an activation, a queue of handshakes extends the leases (shards/deaf_time.h). So
-// does the wait for brokers that have not found this controller yet (node/brokers/late_brokers.h).
+// does the wait for brokers that have not found this controller yet (control/brokers/broker_life.h).
 inline constexpr std::int64_t max_reconnect_sessions = 6;
 // A shard remembers this many decisions about access.
 inline constexpr std::size_t max_decisions = 4096;

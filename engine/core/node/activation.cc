@@ -81,8 +81,8 @@ void activate(NodeState& node, const Time& now, Effects& out) {
   }
   node.brokers.last_change_end = node.raft.log.end();
   // Brokers do not find this node sooner because it was elected early, so their leases must not end sooner.
-  node.brokers.states.activate(node.image.cluster(), node.raft.quorum.epoch(), now.mono, out,
-                               node.raft.quorum.watch().time_gained_ns(now.mono));
+  node.brokers.lives.activate(node.image.cluster(), node.raft.quorum.epoch(), now.mono, out,
+                              node.raft.quorum.watch().time_gained_ns(now.mono));
   node.brokers.watch.activate();
   node.published.brokers.activate(node.image.cluster(), node.raft.log.end());
   node.active = true;

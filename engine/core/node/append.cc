@@ -9,6 +9,7 @@
 
 #include "engine/base/counted.h"
 #include "engine/core/image/invariants.h"
+#include "engine/core/node/brokers/late_brokers.h"
 #include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/replay.h"
 #include "schemas/records/frame.h"
@@ -196,7 +197,7 @@ HandlerContext handler_context(NodeState& node, const RequestContext& request) {
           &node.topic_defaults,
           &node.topic_rules,
           awaited_brokers_for_elections(node),
-          node.brokers.states.copied_directories()};
+          node.brokers.lives.copied_directories()};
 }
 
 std::expected<void, Unstorable> append_frames(NodeState& node, std::span<const Bytes> frames, const Time& now,

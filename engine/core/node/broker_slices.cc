@@ -7,6 +7,7 @@
 #include "engine/core/control/brokers/fence_brokers.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/node/append.h"
+#include "engine/core/node/brokers/late_brokers.h"
 #include "engine/core/node/replay.h"
 
 namespace hayward::core {
@@ -33,8 +34,8 @@ void continue_unregistrations(NodeState& node) {
 }  // namespace
 
 void fence_expired(NodeState& node, const LeasesExpired& expired, const Time& now, Effects& out) {
-  const std::vector<BrokerIncarnation> brokers = node.brokers.states.take_expired(expired);
-  node.brokers.observed.note(expired, now.mono, out);
+  const std::vector<BrokerIncarnation> brokers =
+      node.brokers.lives.expire(expired, [&](NodeId id) { return expiry_of(node, id, expired, now.mono); }, out);
   if (!image_is_ready(node) || node.brokers.work.is_removing_brokers() ||
       partitions_of(node, brokers) > node.config.partitions_per_slice) {
     for (const BrokerIncarnation& broker : brokers) node.brokers.work.add(BrokerChangeKind::fence, broker);
@@ -53,8 +54,8 @@ void run_slice(NodeState& node, WalkBudget& budget, const Time& now, Effects& ou
   });
   if (node.failed) return;
   for (const BrokerIncarnation& broker : done.drained)
-    node.brokers.states.set_shutdown_offset(broker, Offset{node.raft.log.end().value - 1});
-  for (const BrokerIncarnation& broker : done.unregistered) node.brokers.states.forget(broker.id, out);
+    node.brokers.lives.set_shutdown_offset(broker, Offset{node.raft.log.end().value - 1});
+  for (const BrokerIncarnation& broker : done.unregistered) node.brokers.lives.forget(broker.id, out);
   if (done.registrations) node.brokers.last_change_end = node.raft.log.end();
   continue_unregistrations(node);
 }

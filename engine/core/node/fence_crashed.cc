@@ -1,11 +1,8 @@
 // See fence_crashed.h.
 #include "engine/core/node/fence_crashed.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "engine/core/authorizer/access_rules.h"
 #include "engine/core/control/brokers/early_fence.h"
@@ -31,47 +28,37 @@ std::string finding_of(const CrashEvidence& evidence, MonoTime now) {
 }
 
 bool was_heard_after(const NodeState& node, NodeId id, MonoTime time) {
-  const BrokerRegistration* broker = node.image.cluster().broker(id);
-  if (broker == nullptr) return false;
-  const BrokerState state = node.brokers.states.of({id, broker->epoch});
-  if (state.leased && !node.brokers.states.awaited().has(id) && state.last_contact > time) return true;
+  if (node.image.cluster().broker(id) == nullptr) return false;
+  const BrokerLife& life = node.brokers.lives.of(id);
+  if (life.stage == Stage::heard && life.last_contact > time) return true;
   return last_fetch_by_process_of(node, id).value_or(time) > time;
 }
 
 // Whether the broker has been heard since, has been replaced, or has been fenced already.
-bool is_outdated(const NodeState& node, const CrashEvidence& evidence, const BrokerState& state) {
+bool is_outdated(const NodeState& node, const CrashEvidence& evidence, const BrokerLife& life) {
   const BrokerRegistration* broker = node.image.cluster().broker(evidence.broker.id);
   if (broker == nullptr || broker->epoch != evidence.broker.epoch || broker->fenced) return true;
-  return !state.leased || state.fenced_early() || !node.brokers.watch.still_holds(evidence) ||
+  return !life.has_session() || !node.brokers.watch.still_holds(evidence) ||
          was_heard_after(node, evidence.broker.id, evidence.quiet_from);
 }
 
-// A decision that is under way goes on, or a broker with very many partitions would never get one.
-void suspect(NodeState& node, const CrashEvidence& evidence) {
-  const auto is_same = [&](const CrashSuspect& old) { return old.evidence().broker.id == evidence.broker.id; };
-  if (std::ranges::none_of(node.brokers.suspects, is_same)) node.brokers.suspects.emplace_back(evidence);
-}
-
-void act_on(NodeState& node, const CrashEvidence& evidence, const EarlyFence& decision, MonoTime now, Effects& out) {
-  BrokerWatch& watch = node.brokers.watch;
+// Logs the decision, and returns whether it is a fence, also one that is only observed.
+bool conclude(BrokerWatch& watch, const CrashEvidence& evidence, const EarlyFence& decision, MonoTime now,
+              Effects& out) {
   const auto tell = [&](const std::string& action) {
     out.push_back(LogLine{LogLevel::warn, finding_of(evidence, now) + "; " + action});
   };
   if (decision.lacks_witness) {
     if (now - evidence.since >= witnesses_overdue_ns && watch.take_first_doubt(evidence.broker.id))
       tell("waiting, because " + decision.obstacle);
-    return;
+    return false;
   }
   watch.settle(evidence.broker.id);
-  if (!decision.obstacle.empty()) return tell("waiting for its lease to end, because " + decision.obstacle);
-  const bool is_silent = evidence.kind == CrashEvidence::Kind::silent;
-  if (watch.mode() == CrashDetection::observe) {
-    tell(std::string("the mode ") + (is_silent ? "silent" : "refused") + " would fence it now");
-    return node.brokers.observed.add(evidence, now);
-  }
-  tell("fencing it now");
-  node.brokers.states.note_early_fence(evidence.broker.id, now, decision.replaceable, is_silent);
-  node.brokers.work.add_crashed(evidence.broker);
+  if (!decision.obstacle.empty()) tell("waiting for its lease to end, because " + decision.obstacle);
+  else if (watch.mode() != CrashDetection::observe) tell("fencing it now");
+  else if (evidence.kind == CrashEvidence::Kind::silent) tell("the mode silent would fence it now");
+  else tell("the mode refused would fence it now");
+  return decision.obstacle.empty();
 }
 
 }  // namespace
@@ -81,26 +68,23 @@ void note_watch_news(NodeState& node, const WatchNews& news, const Time& now, Ef
   // A commit answers all waiting fetches, so the living brokers fetch again at once, and are witnesses.
   if (news.failures == 1 && (news.state == WatchNews::State::closed || node.brokers.watch.counts_silence()))
     node.jobs.due.set(Job::no_op);
-  const bool is_awaited = node.brokers.states.awaited().has(news.broker.id);
+  const bool is_awaited = node.brokers.lives.of(news.broker.id).is_late();
   if (const auto evidence = node.brokers.watch.evidence_of_watch(news.broker.id, is_awaited, now.mono)) {
-    suspect(node, *evidence);
+    node.brokers.lives.suspect(*evidence);
     start_job(Job::early_fences, node, now, out);
   }
 }
 
 bool can_fence_crashed(const NodeState& node, const Time& /*now*/) {
-  return !node.brokers.suspects.empty() && image_is_ready(node) && !node.brokers.work.is_removing_brokers();
+  return node.brokers.lives.has_suspects() && image_is_ready(node) && !node.brokers.work.is_removing_brokers();
 }
 
 void fence_crashed(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   HAYWARD_ASSERT(node.active, "only the active controller keeps evidence of crashes");
-  std::vector<CrashSuspect>& suspects = node.brokers.suspects;
-  const CrashEvidence evidence = suspects.front().evidence();
-  const BrokerState state = node.brokers.states.of(evidence.broker);
-  if (is_outdated(node, evidence, state)) {
-    suspects.erase(suspects.begin());
-    return;
-  }
+  BrokerLives& lives = node.brokers.lives;
+  BrokerLife& life = lives.first_suspect();
+  const CrashEvidence evidence = life.suspect->evidence();
+  if (is_outdated(node, evidence, life)) return lives.decide(std::nullopt);
   // If a proxy has come back for the witness, it would also have accepted the attempt at the suspect's port.
   const auto is_witness = [&](NodeId id) {
     return node.brokers.watch.was_spared(id, evidence) && was_heard_after(node, id, evidence.since);
@@ -108,10 +92,12 @@ void fence_crashed(NodeState& node, WalkBudget& budget, const Time& now, Effects
   RequestContext request;
   request.now = now;
   const std::optional<EarlyFence> decision =
-      suspects.front().decide(handler_context(node, request), state, is_witness, budget);
+      life.suspect->decide(handler_context(node, request), life.fenced_by_mistake, is_witness, budget);
   if (!decision) return;
-  suspects.erase(suspects.begin());
-  act_on(node, evidence, *decision, now.mono, out);
+  if (!conclude(node.brokers.watch, evidence, *decision, now.mono, out)) return lives.decide(std::nullopt);
+  const bool only_observes = node.brokers.watch.mode() == CrashDetection::observe;
+  lives.decide(BrokerLife::Crash{evidence.kind, now.mono, decision->replaceable}, only_observes);
+  if (!only_observes) node.brokers.work.add_crashed(evidence.broker);
 }
 
 }  // namespace hayward::core

@@ -142,10 +142,6 @@ void start_job(Job job, NodeState& node, const Time& now, Effects& out) {
 void cancel_jobs_of_active_controller(NodeState& node) {
   stop_periodic_work(node.timers);
   node.jobs.due = {};
-  node.brokers.suspects.clear();
-  node.brokers.late = {};
-  node.brokers.stalled = {};
-  node.brokers.observed.deactivate();
   node.brokers.work.clear();
 }
 

@@ -14,7 +14,7 @@ void stop_leading(NodeState& node, const Time& now, Effects& out) {
   node.raft.led_epoch.reset();
   if (node.active) {
     node.active = false;
-    node.brokers.states.deactivate(out);
+    node.brokers.lives.deactivate(out);
     node.published.brokers.deactivate();
   }
   cancel_jobs_of_active_controller(node);

@@ -12,6 +12,8 @@
 #include "engine/core/node/append.h"
 #include "engine/core/node/broker_slices.h"
 #include "engine/core/node/brokers/broker_fetches.h"
+#include "engine/core/node/brokers/late_brokers.h"
+#include "engine/core/node/brokers/stalled_brokers.h"
 #include "engine/core/node/commit.h"
 #include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/fence_crashed.h"
@@ -95,16 +97,15 @@ class EventHandler {
   }
   void operator()(const LeasesExpired& expired) {
     if (!node_.active || node_.stopping) return;
-    fence_expired(node_, node_.brokers.late.review(node_, expired, now_.mono, out_), now_, out_);
+    fence_expired(node_, expired, now_, out_);
   }
   void operator()(const ConnectionNews& news) { note_connection(node_, news, now_.mono, out_); }
   void operator()(const WatchNews& news) { note_watch_news(node_, news, now_, out_); }
-  void operator()(const ProbeAnswered& answer) { node_.brokers.late.note(answer, now_.mono); }
+  void operator()(const ProbeAnswered& answer) { note_probe_answer(node_, answer.broker, now_.mono); }
   void operator()(const BrokerContacts& contacts) {
-    node_.brokers.states.note_contacts(contacts);
+    node_.brokers.lives.note_contacts(contacts, out_);
     if (!node_.active || contacts.controller_epoch != node_.raft.quorum.epoch()) return;
-    node_.brokers.observed.note(contacts, out_);
-    node_.brokers.stalled.note(node_, contacts, out_);
+    note_progress_of_brokers(node_, contacts, out_);
   }
   void operator()(const ObserverContacts& contacts) { note_observers(node_, contacts, now_.mono); }
   void operator()(const PeerReply& reply) {
@@ -192,13 +193,13 @@ MonoTime watch_brokers(NodeState& node, const Time& now, Effects& out) {
   const std::set<NodeId> changed = node.image.take_changed_brokers();
   for (const NodeId id : changed) {
     node.brokers.watch.follow(id, out);
-    node.brokers.stalled.forget(id);
+    if (BrokerLife* life = node.brokers.lives.find(id)) life->progress = {};
   }
   if (!node.active) return node.brokers.addresses.poll(node, now, out);
   node.brokers.replica_work.follow(node, now.mono);
   node.published.brokers.update(changed, node.brokers.work.ineligible(), node.image.cluster(), node.raft.log.end(),
                                 node.raft.high_watermark(), now.mono, out);
-  return node.brokers.late.poll(node, now.mono, out);
+  return poll_probes(node, now.mono, out);
 }
 
 // Sends the shards the data that they need to answer fetches. This data must not name this node as the leader before

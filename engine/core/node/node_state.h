@@ -15,8 +15,7 @@
 #include "engine/base/prng.h"
 #include "engine/base/time.h"
 #include "engine/core/authorizer/authorizer.h"
-#include "engine/core/control/brokers/broker_states.h"
-#include "engine/core/control/brokers/early_fence.h"
+#include "engine/core/control/brokers/broker_lives.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/configs/switches.h"
@@ -30,8 +29,7 @@
 #include "engine/core/image/image.h"
 #include "engine/core/image/record_list.h"
 #include "engine/core/node/brokers/broker_addresses.h"
-#include "engine/core/node/brokers/late_brokers.h"
-#include "engine/core/node/brokers/observed_fences.h"
+#include "engine/core/node/brokers/settled_offset.h"
 #include "engine/core/node/brokers_ahead.h"
 #include "engine/core/node/download/snapshot_download.h"
 #include "engine/core/node/events/event_log.h"
@@ -119,40 +117,19 @@ struct ImageWork {
   bool idle() const { return !undoing && !batch && !change; }
 };
 
-// The brokers that send heartbeats, but no longer apply the metadata log (brokers/stalled_brokers.cc).
-class StalledBrokers {
- public:
-  void note(const NodeState& node, const BrokerContacts& contacts, Effects& out);
-  // Call this when the registration of the broker has changed.
-  void forget(NodeId id) { brokers_.erase(id); }
-  bool is_stalled(NodeId id) const;
-
- private:
-  struct Progress {
-    Offset offset = no_offset;
-    MonoTime heard_at{};
-    std::int64_t standing_ns = 0;  // for this long, its heartbeats have named `offset` although the log has more
-    bool is_stalled = false;
-  };
-  std::map<NodeId, Progress> brokers_;
-};
-
 // The state of brokers that is not stored in records: their heartbeats, and changes that are in progress.
 struct ActiveBrokers {
   explicit ActiveBrokers(const Cluster& cluster) : watch(cluster) {}
 
-  BrokerStates states;
-  BrokerWatch watch;  // standbys have this and `addresses`, too
+  BrokerLives lives;
+  MonoTime next_probes = no_sign;  // of late brokers
+  BrokerWatch watch;               // standbys have this and `addresses`, too
   AddressRequests addresses;
   SettledOffset settled;
-  LateBrokers late;
-  StalledBrokers stalled;
-  ObservedFences observed;
   BrokerWork replica_work;
   BrokersAhead ahead;
-  std::vector<CrashSuspect> suspects;  // evidence of crashes that has not been used yet, the oldest first
-  PendingBrokerChanges work;           // changes of brokers with many partitions, done in slices
-  Offset last_change_end{0};           // end of the last batch that changed a broker's registration
+  PendingBrokerChanges work;  // changes of brokers with many partitions, done in slices
+  Offset last_change_end{0};  // end of the last batch that changed a broker's registration
 };
 
 // Takes the leaderships away from demoted brokers (marks.h). Elections avoid such a broker, but it still leads what it
@@ -278,7 +255,7 @@ struct NodeState {
   // Call this when the image gets a batch or snapshot that ends with the offset `last`.
   void note_timestamp(Offset last, std::int64_t wall_ms) {
     last_append_wall_ms = wall_ms;
-    brokers.settled.note_batch(last, wall_ms, longest_first_lease_ms(config));
+    brokers.settled.note_batch(last, wall_ms, longest_first_lease(config.broker_session_timeout_ms));
   }
   raft::Context raft_context(const Time& now, Effects& out);
   // Sends a response that names no epoch and no vote, even while quorum-state is being written. If the disk hangs, the

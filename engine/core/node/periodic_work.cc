@@ -9,6 +9,7 @@
 #include "engine/core/control/quorum/self_registration.h"
 #include "engine/core/control/security/delegation_tokens.h"
 #include "engine/core/node/append.h"
+#include "engine/core/node/brokers/late_brokers.h"
 #include "engine/core/node/replay.h"
 #include "schemas/records/no_op_record.h"
 

@@ -105,9 +105,9 @@ Report::Broker describe(const Topics& topics, const BrokerRegistration& broker) 
 
 void add_leases(const NodeState& node, const Time& now, Report& report) {
   for (Report::Broker& row : report.brokers) {
-    const BrokerState state = node.brokers.states.of({row.id, row.epoch});
-    row.metadata_offset = state.metadata_offset;
-    if (state.leased) row.lease_age_ms = (now.mono - state.last_contact) / ms_to_ns(1);
+    const BrokerLife& life = node.brokers.lives.of({row.id, row.epoch});
+    row.metadata_offset = life.metadata_offset;
+    if (life.has_lease()) row.lease_age_ms = (now.mono - life.last_contact) / ms_to_ns(1);
   }
 }
 
@@ -124,10 +124,10 @@ std::string tried_address(const WatchBroker* watch) {
 void add_crash_detection(const NodeState& node, Report& report) {
   const ActiveBrokers& brokers = node.brokers;
   report.crash_detection = name(brokers.watch.mode());
-  report.early_fences = brokers.states.early_fences();
-  report.mistaken_fences = brokers.states.mistaken_fences();
-  report.observed_closed = brokers.observed.counts(CrashEvidence::Kind::closed);
-  report.observed_silent = brokers.observed.counts(CrashEvidence::Kind::silent);
+  report.early_fences = brokers.lives.early_fences();
+  report.mistaken_fences = brokers.lives.mistaken_fences();
+  report.observed_closed = brokers.lives.observed(CrashEvidence::Kind::closed);
+  report.observed_silent = brokers.lives.observed(CrashEvidence::Kind::silent);
   for (Report::Broker& broker : report.brokers) {
     if (broker.fenced) continue;
     const bool is_open = brokers.watch.state_of(broker.id) == WatchNews::State::open;
@@ -136,7 +136,7 @@ void add_crash_detection(const NodeState& node, Report& report) {
     else if (node.active && brokers.watch.mode() != CrashDetection::off)
       broker.unwatched_at = tried_address(brokers.watch.wanted_watch(broker.id));
     if (broker.unwatched_at) ++report.unwatched_brokers;
-    if (brokers.stalled.is_stalled(broker.id)) ++report.stalled_brokers;
+    if (brokers.lives.of(broker.id).progress.is_stalled) ++report.stalled_brokers;
   }
 }
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "engine/base/time.h"
+#include "engine/core/control/brokers/broker_lives.h"
 #include "engine/core/control/configs/topic_rules.h"
 #include "engine/core/image/min_isr.h"
-#include "engine/core/node/brokers/observed_fences.h"
 #include "engine/core/node/leader_history.h"
 #include "engine/core/node/moves_report.h"
 #include "engine/core/node/requests/response_errors.h"

@@ -97,7 +97,7 @@ void begin_stop(NodeState& node, const Time& now, Effects& out) {
   node.stopping = true;
   node.stop.sends_brokers_on = node.brokers.watch.hears_heartbeats();
   end_voter_probe(node, now, out);
-  if (node.active) node.brokers.states.deactivate(out);
+  if (node.active) node.brokers.lives.deactivate(out);
   node.published.brokers.deactivate();
   node.active = false;
   cancel_jobs_of_active_controller(node);

@@ -22,10 +22,10 @@ enum class ControlState : std::uint8_t { fenced, unfenced, controlled_shutdown, 
 // A heartbeat request, and everything else that its result depends on.
 struct Heartbeat {
   const HandlerContext& context;
-  const BrokerStates& states;
+  const BrokerLives& lives;
   const BrokerHeartbeatRequest& request;
   const BrokerRegistration& broker;
-  BrokerState state;  // before this heartbeat
+  const BrokerLife& life;  // before this heartbeat
 
   BrokerIncarnation incarnation() const { return {broker.id, broker.epoch}; }
   bool caught_up(Offset offset) const { return offset >= broker.register_offset; }
@@ -33,7 +33,7 @@ struct Heartbeat {
 };
 
 ControlState current_state(const Heartbeat& heartbeat) {
-  if (heartbeat.state.in_controlled_shutdown()) return ControlState::controlled_shutdown;
+  if (heartbeat.life.in_controlled_shutdown()) return ControlState::controlled_shutdown;
   return heartbeat.broker.fenced ? ControlState::fenced : ControlState::unfenced;
 }
 
@@ -55,8 +55,8 @@ ControlState next_if_unfenced(const Heartbeat& heartbeat) {
 // (invariant C19). As in Kafka, the shutdown continues even if this heartbeat does not ask for it again.
 ControlState next_in_controlled_shutdown(const Heartbeat& heartbeat) {
   if (heartbeat.leads()) return ControlState::controlled_shutdown;
-  const Offset lowest = heartbeat.states.lowest_active_offset(heartbeat.context.image.cluster());
-  const bool is_known = heartbeat.state.shutdown_offset <= lowest;
+  const Offset lowest = heartbeat.lives.lowest_active_offset(heartbeat.context.image.cluster());
+  const bool is_known = heartbeat.life.shutdown_offset <= lowest;
   return is_known ? ControlState::shutdown_now : ControlState::controlled_shutdown;
 }
 
@@ -102,7 +102,7 @@ PartitionUpdate remove_broker(const Heartbeat& heartbeat, BrokerChangeKind work,
   if (!fits_one_slice(context, context.image.topics().in_isr_of(incarnation.id).size())) {
     // A broker that is fenced or in controlled shutdown was already removed from all ISRs, except those where it is the
     // last member. The last member must stay (invariant C3), so no partition has to change.
-    const bool already_removed = heartbeat.broker.fenced || heartbeat.state.in_controlled_shutdown();
+    const bool already_removed = heartbeat.broker.fenced || heartbeat.life.in_controlled_shutdown();
     if (!already_removed || heartbeat.leads()) return PartitionUpdate::in_slices;
     if (work == BrokerChangeKind::fence) add_fence_record(incarnation, records);
     return PartitionUpdate::removed_from_isrs;
@@ -177,30 +177,28 @@ void add_cordoned_dirs(const Heartbeat& heartbeat, RecordList& records) {
 // shutdown forever.
 Offset shutdown_offset(const Heartbeat& heartbeat, ControlState next, const RecordList& records) {
   if (next != ControlState::controlled_shutdown) return no_offset;
-  if (heartbeat.state.in_controlled_shutdown()) return heartbeat.state.shutdown_offset;
+  if (heartbeat.life.in_controlled_shutdown()) return heartbeat.life.shutdown_offset;
   return Offset{records.next_offset().value - 1};
 }
 
 bool is_ignored(const Heartbeat& heartbeat) {
-  return heartbeat.request.current_metadata_offset < heartbeat.state.metadata_offset;
+  return heartbeat.request.current_metadata_offset < heartbeat.life.metadata_offset;
 }
 
-// A broker that was allowed to stop never gets a lease again. Otherwise its next process could not register with the
-// same id until the lease has expired.
-LeaseChange lease_change(const Heartbeat& heartbeat) {
-  if (heartbeat.state.may_stop) return LeaseChange::end;
-  return is_being_removed_from_isrs(heartbeat.context, heartbeat.broker.id) ? LeaseChange::wait : LeaseChange::begin;
+std::optional<Cause> lease_change(const Heartbeat& heartbeat) {
+  if (is_being_removed_from_isrs(heartbeat.context, heartbeat.broker.id)) return std::nullopt;
+  return Cause::grant;
 }
 
 // The changes that every heartbeat makes to the state of its broker. A metadata offset beyond the end of the log is not
 // recorded.
-BrokerStateUpdate update_of(const Heartbeat& heartbeat) {
+HeartbeatUpdate update_of(const Heartbeat& heartbeat) {
   const Offset offset = heartbeat.request.current_metadata_offset;
   return {.broker = heartbeat.incarnation(),
           .arrival = heartbeat.context.request.arrival,
           .ignored = is_ignored(heartbeat),
-          .metadata_offset = offset < heartbeat.context.next_offset ? offset : heartbeat.state.metadata_offset,
-          .shutdown_offset = heartbeat.state.shutdown_offset,
+          .metadata_offset = offset < heartbeat.context.next_offset ? offset : heartbeat.life.metadata_offset,
+          .shutdown_offset = heartbeat.life.shutdown_offset,
           .lease = lease_change(heartbeat)};
 }
 
@@ -243,7 +241,7 @@ HeartbeatOutcome handle(const Heartbeat& heartbeat, RecordList& records) {
   outcome.response.should_shut_down = next == ControlState::shutdown_now;
   outcome.update = update_of(heartbeat);
   outcome.update->shutdown_offset = shutdown_offset(heartbeat, next, records);
-  if (outcome.response.should_shut_down) outcome.update->lease = LeaseChange::end;
+  if (outcome.response.should_shut_down) outcome.update->lease = Cause::shutdown;
   return outcome;
 }
 
@@ -251,38 +249,38 @@ HeartbeatOutcome handle(const Heartbeat& heartbeat, RecordList& records) {
 // - This incarnation of the broker is not registered (invariant C9).
 // - The broker was already allowed to stop, but this heartbeat does not ask for a shutdown. It is an old heartbeat that
 //   arrives late, and must not unfence the broker again (invariant C19).
-std::optional<Heartbeat> look_up(const HandlerContext& context, const BrokerStates& states,
+std::optional<Heartbeat> look_up(const HandlerContext& context, const BrokerLives& lives,
                                  const BrokerHeartbeatRequest& request) {
   const BrokerRegistration* broker = context.image.cluster().broker(request.broker_id);
   if (broker == nullptr) return std::nullopt;
   if (broker->epoch != request.broker_epoch) return std::nullopt;
-  const BrokerState state = states.of({broker->id, broker->epoch});
-  if (state.may_stop && !request.want_shut_down) return std::nullopt;
-  return Heartbeat{context, states, request, *broker, state};
+  const BrokerLife& life = lives.of({broker->id, broker->epoch});
+  if (life.stage == Stage::stopped && !request.want_shut_down) return std::nullopt;
+  return Heartbeat{context, lives, request, *broker, life};
 }
 
 }  // namespace
 
-HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerStates& states,
+HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerLives& lives,
                                   const BrokerHeartbeatRequest& request, RecordList& records) {
-  const std::optional<Heartbeat> heartbeat = look_up(context, states, request);
+  const std::optional<Heartbeat> heartbeat = look_up(context, lives, request);
   if (!heartbeat) {
     HeartbeatOutcome outcome;
     outcome.response.error_code = ErrorCode::stale_broker_epoch;
     return outcome;
   }
-  if (is_ignored(*heartbeat)) return answer_from_current_state(*heartbeat, heartbeat->state.metadata_offset);
+  if (is_ignored(*heartbeat)) return answer_from_current_state(*heartbeat, heartbeat->life.metadata_offset);
   const bool from_before_crash =
-      heartbeat->state.fenced_early() && context.request.arrival <= heartbeat->state.fenced_early_at;
+      heartbeat->life.is_fenced_early() && context.request.arrival <= heartbeat->life.crash->at;
   if (from_before_crash || is_being_removed_from_isrs(context, request.broker_id)) {
     return answer_from_current_state(*heartbeat, request.current_metadata_offset);
   }
   return handle(*heartbeat, records);
 }
 
-std::optional<BrokerStateUpdate> note_late_heartbeat(const HandlerContext& context, const BrokerStates& states,
-                                                     const BrokerHeartbeatRequest& request) {
-  const std::optional<Heartbeat> heartbeat = look_up(context, states, request);
+std::optional<HeartbeatUpdate> note_late_heartbeat(const HandlerContext& context, const BrokerLives& lives,
+                                                   const BrokerHeartbeatRequest& request) {
+  const std::optional<Heartbeat> heartbeat = look_up(context, lives, request);
   if (!heartbeat) return std::nullopt;
   return update_of(*heartbeat);
 }

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "engine/core/control/brokers/broker_states.h"
+#include "engine/core/control/brokers/broker_lives.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/request/context.h"
 #include "schemas/messages/broker_heartbeat_request.h"
@@ -17,7 +17,7 @@ namespace hayward::core {
 
 struct HeartbeatOutcome {
   messages::BrokerHeartbeatResponse response;
-  std::optional<BrokerStateUpdate> update;         // for BrokerStates::apply(); nullopt if the response is an error
+  std::optional<HeartbeatUpdate> update;           // for BrokerLives::apply(); nullopt if the response is an error
   BrokerChangeKind work = BrokerChangeKind::none;  // a change of the broker that must be made in slices
   std::vector<DirectoryId> lost_directories{};     // offline directories whose partitions must be changed in slices
 };
@@ -26,13 +26,13 @@ struct HeartbeatOutcome {
 // is lower than in an earlier heartbeat, the heartbeat changes nothing. While the broker is being removed from ISRs in
 // slices, a heartbeat begins no other change, but its metadata offset is recorded. In both cases the response reports
 // the current state.
-HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerStates& states,
+HeartbeatOutcome broker_heartbeat(const HandlerContext& context, const BrokerLives& lives,
                                   const messages::BrokerHeartbeatRequest& request, RecordList& records);
 
 // Handles a heartbeat that has waited too long and is answered with request_timed_out. The heartbeat still shows that
 // the broker is alive, and its metadata offset is recorded. Returns nullopt if this incarnation of the broker is not
 // registered.
-std::optional<BrokerStateUpdate> note_late_heartbeat(const HandlerContext& context, const BrokerStates& states,
-                                                     const messages::BrokerHeartbeatRequest& request);
+std::optional<HeartbeatUpdate> note_late_heartbeat(const HandlerContext& context, const BrokerLives& lives,
+                                                   const messages::BrokerHeartbeatRequest& request);
 
 }  // namespace hayward::core

@@ -43,10 +43,10 @@ bool CrashSuspect::has_witnesses(const Cluster& cluster, const IsWitness& is_wit
   return is_alone;
 }
 
-std::optional<EarlyFence> CrashSuspect::decide(const HandlerContext& context, const BrokerState& state,
+std::optional<EarlyFence> CrashSuspect::decide(const HandlerContext& context, bool was_fenced_by_mistake,
                                                const IsWitness& is_witness, WalkBudget& budget) {
   if (!evidence_.doubt.empty()) return EarlyFence{.obstacle = std::string(evidence_.doubt)};
-  if (state.fenced_by_mistake) return EarlyFence{.obstacle = "this process was fenced by mistake before"};
+  if (was_fenced_by_mistake) return EarlyFence{.obstacle = "this process was fenced by mistake before"};
   // If another broker has left since the last step, it may have been the successor in a partition that was read.
   const std::uint64_t broker_changes = context.image.cluster().broker_changes();
   if (std::exchange(begun_at_, broker_changes) != broker_changes) next_slot_ = 0;

@@ -15,7 +15,6 @@
 #include <optional>
 #include <string>
 
-#include "engine/core/control/brokers/broker_states.h"
 #include "engine/core/control/brokers/broker_watch.h"
 #include "engine/core/control/request/context.h"
 #include "engine/core/image/walk_budget.h"
@@ -40,8 +39,8 @@ class CrashSuspect {
 
   const CrashEvidence& evidence() const { return evidence_; }
   // Continues the decision. Returns nullopt if the budget was too small to finish it.
-  std::optional<EarlyFence> decide(const HandlerContext& context, const BrokerState& state, const IsWitness& is_witness,
-                                   WalkBudget& budget);
+  std::optional<EarlyFence> decide(const HandlerContext& context, bool was_fenced_by_mistake,
+                                   const IsWitness& is_witness, WalkBudget& budget);
 
  private:
   // Returns why the broker must stay in the ISR of this replicated partition, without the partition's name.

@@ -21,15 +21,15 @@ constexpr std::int16_t first_version_with_previous_epoch = 3;
 
 // After a crash, a process with the same log directories is the successor of the old one, because Kafka locks them. It
 // may have more directories than the registration, which lacks those that have failed.
-bool lease_keeps_out(const BrokerStates& states, const BrokerRegistration& old,
+bool lease_keeps_out(const BrokerLives& lives, const BrokerRegistration& old,
                      const BrokerRegistrationRequest& request) {
-  const BrokerState state = states.of({old.id, old.epoch});
-  if (!state.replaceable || old.log_dirs.empty()) return state.leased;
+  const BrokerLife& life = lives.of({old.id, old.epoch});
+  if (life.stage != Stage::fenced_early || !life.crash->replaceable || old.log_dirs.empty()) return life.has_lease();
   const std::set<DirectoryId> dirs(request.log_dirs.begin(), request.log_dirs.end());
-  return state.leased && !std::ranges::all_of(old.log_dirs, [&](DirectoryId dir) { return dirs.contains(dir); });
+  return !std::ranges::all_of(old.log_dirs, [&](DirectoryId dir) { return dirs.contains(dir); });
 }
 
-ErrorCode check(const HandlerContext& context, const BrokerStates& states, std::int16_t kraft_version,
+ErrorCode check(const HandlerContext& context, const BrokerLives& lives, std::int16_t kraft_version,
                 const BrokerRegistrationRequest& request, MetadataVersion version) {
   if (request.cluster_id != context.config.cluster_id) return ErrorCode::inconsistent_cluster_id;
   if (request.broker_id < NodeId{0}) return ErrorCode::invalid_request;
@@ -38,7 +38,7 @@ ErrorCode check(const HandlerContext& context, const BrokerStates& states, std::
   // A new incarnation must wait until the lease of the old one has ended (invariant L7) and the old one is removed from
   // all ISRs.
   if (existing != nullptr && existing->incarnation_id != request.incarnation_id &&
-      (lease_keeps_out(states, *existing, request) || is_being_removed_from_isrs(context, existing->id))) {
+      (lease_keeps_out(lives, *existing, request) || is_being_removed_from_isrs(context, existing->id))) {
     return ErrorCode::duplicate_broker_registration;
   }
   if (request.is_migrating_zk_broker) return ErrorCode::broker_id_not_registered;
@@ -94,11 +94,11 @@ std::vector<DirectoryId> kept_by_successor(const HandlerContext& context, const 
 
 }  // namespace
 
-RegisterBrokerOutcome register_broker(const HandlerContext& context, const BrokerStates& states,
+RegisterBrokerOutcome register_broker(const HandlerContext& context, const BrokerLives& lives,
                                       std::int16_t kraft_version, const BrokerRegistrationRequest& request,
                                       RecordList& records) {
   RegisterBrokerOutcome outcome;
-  outcome.response.error_code = check(context, states, kraft_version, request, records.metadata_version());
+  outcome.response.error_code = check(context, lives, kraft_version, request, records.metadata_version());
   if (outcome.response.error_code == ErrorCode::duplicate_broker_registration)
     outcome.copied_directories = kept_by_successor(context, request);
   if (outcome.response.error_code != ErrorCode::none) return outcome;

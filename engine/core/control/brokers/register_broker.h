@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "engine/core/control/brokers/broker_states.h"
+#include "engine/core/control/brokers/broker_lives.h"
 #include "engine/core/control/brokers/pending_broker_changes.h"
 #include "engine/core/control/request/context.h"
 #include "schemas/messages/broker_registration_request.h"
@@ -15,7 +15,7 @@ namespace hayward::core {
 
 struct RegisterBrokerOutcome {
   messages::BrokerRegistrationResponse response;
-  bool new_incarnation = false;  // if true, the caller must call BrokerStates::forget
+  bool new_incarnation = false;  // if true, the caller must call BrokerLives::forget
   // A change of the old incarnation that must be completed in slices before the broker can register. Until then the
   // broker gets duplicate_broker_registration and tries again.
   BrokerChangeKind work = BrokerChangeKind::none;
@@ -31,7 +31,7 @@ struct RegisterBrokerOutcome {
 // from ISRs), broker_id_not_registered (a ZooKeeper broker), invalid_registration, unsupported_version (features),
 // invalid_request (negative id). Kafka 4.3.1 differs in two cases: it accepts negative ids, and it fails over to
 // another controller if a security protocol is unknown.
-RegisterBrokerOutcome register_broker(const HandlerContext& context, const BrokerStates& states,
+RegisterBrokerOutcome register_broker(const HandlerContext& context, const BrokerLives& lives,
                                       std::int16_t kraft_version, const messages::BrokerRegistrationRequest& request,
                                       RecordList& records);
 

@@ -19,7 +19,7 @@ struct UnregisterBrokerOutcome {
 };
 
 // Removes the broker from all ISRs, then adds the UnregisterBrokerRecord. If this succeeds without slices, the caller
-// must call BrokerStates::forget. Error: broker_id_not_registered.
+// must call BrokerLives::forget. Error: broker_id_not_registered.
 UnregisterBrokerOutcome unregister_broker(const HandlerContext& context,
                                           const messages::UnregisterBrokerRequest& request, RecordList& records);
 

@@ -13,7 +13,7 @@ namespace {
 ApiError invalid(std::string text) { return {ErrorCode::invalid_replica_assignment, std::move(text)}; }
 
 // All active replicas are in the ISR, and the first active replica leads. A demoted replica leads only if all active
-// replicas are demoted. An overdue replica (awaited_brokers.h) counts as active only if all active replicas are
+// replicas are demoted. An overdue replica (broker_life.h) counts as active only if all active replicas are
 // overdue.
 [[gnu::flatten]] void add_partition(const Eligibility& eligibility, const MarkedBrokers& demoted, TopicId topic,
                                     PartitionIndex index, std::span<const NodeId> replicas, RecordList& records) {

@@ -20,11 +20,11 @@
 
 namespace hayward::core {
 
-class AwaitedBrokers;  // engine/core/control/partitions/awaited_brokers.h
-class Authorizer;      // engine/core/authorizer/authorizer.h
-class Image;           // engine/core/image/image.h
-class MutationQuota;   // engine/core/control/request/mutation_quota.h
-class RecordList;      // engine/core/image/record_list.h
+class Authorizer;     // engine/core/authorizer/authorizer.h
+class BrokerLives;    // engine/core/control/brokers/broker_lives.h
+class Image;          // engine/core/image/image.h
+class MutationQuota;  // engine/core/control/request/mutation_quota.h
+class RecordList;     // engine/core/image/record_list.h
 
 // The authenticated client of a request. Without SASL or TLS it is User:ANONYMOUS. In an Envelope request, a broker
 // names the client whose request it forwards.
@@ -75,9 +75,9 @@ struct HandlerContext {
   MutationQuota* mutation_quota = nullptr;
   // Gets a text for the log if the client lacks a permission (see control/request/access.h); nullptr: no log.
   std::string* denied = nullptr;
-  TopicDefaults* topic_defaults = nullptr;          // nullptr: they are not kept between requests
-  TopicRules* topic_rules = nullptr;                // nullptr: their patterns are compiled for each request
-  const AwaitedBrokers* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
+  TopicDefaults* topic_defaults = nullptr;       // nullptr: they are not kept between requests
+  TopicRules* topic_rules = nullptr;             // nullptr: their patterns are compiled for each request
+  const BrokerLives* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
   // Brokers have copied the logs of these directories to new ones. In ascending order.
   std::span<const LostDirectory> copied_directories{};
 };

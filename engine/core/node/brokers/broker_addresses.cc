@@ -46,7 +46,7 @@ Offset confirm_settled_offset(NodeState& node) {
   if (!node.active) return settled.get();
   Offset lowest{node.raft.committed.value - 1};
   for (const auto& [id, broker] : node.image.cluster().brokers()) {
-    const Offset applied = std::max(node.brokers.states.of({id, broker.epoch}).metadata_offset, settled.get());
+    const Offset applied = std::max(node.brokers.lives.of({id, broker.epoch}).metadata_offset, settled.get());
     if (!broker.fenced && applied < node.image.role_changes().last_of(id)) lowest = std::min(lowest, applied);
   }
   settled.confirm(lowest);

@@ -1,20 +1,20 @@
-// Names brokers that send heartbeats, but no longer apply the metadata log. This is what a disk that hangs looks like:
-// the broker keeps its lease, while the producers of its partitions wait. A broker that is only slow looks the same, so
-// the controller only warns. Runs on shard 0 of the active controller.
+// See stalled_brokers.h.
+#include "engine/core/node/brokers/stalled_brokers.h"
+
 #include <algorithm>
 #include <string>
 
-#include "engine/core/node/node_state.h"
-
 namespace hayward::core {
 
-void StalledBrokers::note(const NodeState& node, const BrokerContacts& contacts, Effects& out) {
+void note_progress_of_brokers(NodeState& node, const BrokerContacts& contacts, Effects& out) {
   const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
   for (const BrokerContact& contact : contacts.brokers) {
     const auto tell = [&](LogLevel level, const std::string& text) {
       out.push_back(LogLine{level, "broker " + std::to_string(contact.broker.id.value) + text});
     };
-    Progress& progress = brokers_[contact.broker.id];
+    BrokerLife* life = node.brokers.lives.find(contact.broker);
+    if (life == nullptr) continue;
+    BrokerLife::Progress& progress = life->progress;
     if (contact.metadata_offset != progress.offset || contact.metadata_offset.value + 1 >= node.raft.committed.value) {
       if (progress.is_stalled) tell(LogLevel::info, " applies new metadata again");
       progress = {.offset = contact.metadata_offset, .heard_at = contact.last_contact};
@@ -33,11 +33,6 @@ void StalledBrokers::note(const NodeState& node, const BrokerContacts& contacts,
                              "; if its disk hangs, its partitions wait until you act "
                              "(docs/operating/alerts.md#brokerstalled)");
   }
-}
-
-bool StalledBrokers::is_stalled(NodeId id) const {
-  const auto found = brokers_.find(id);
-  return found != brokers_.end() && found->second.is_stalled;
 }
 
 }  // namespace hayward::core

@@ -192,11 +192,12 @@ void note_broker_state(NodeState& node, const records::Frame& frame, Offset offs
   };
   if (change.fenced > 0 && !broker->fenced) {
     // The record can come many slices after its cause, but the lease still shows this cause.
-    const BrokerState state = node.brokers.states.of({broker->id, broker->epoch});
-    if (state.fenced_early())
-      add(Kind::fenced, state.fell_silent ? "was fenced: its machine does not answer"
-                                          : "was fenced: its connections were closed, as after a crash");
-    else if (!state.leased) add(Kind::fenced, "was fenced: no heartbeat came within broker.session.timeout.ms");
+    const BrokerLife& life = node.brokers.lives.of({broker->id, broker->epoch});
+    if (life.is_fenced_early())
+      add(Kind::fenced, life.crash->kind == CrashEvidence::Kind::silent
+                            ? "was fenced: its machine does not answer"
+                            : "was fenced: its connections were closed, as after a crash");
+    else if (!life.has_lease()) add(Kind::fenced, "was fenced: no heartbeat came within broker.session.timeout.ms");
     else if (broker->in_controlled_shutdown) add(Kind::shutdown, "was fenced: its controlled shutdown has ended");
     else add(Kind::shutdown, "was fenced: it asked to shut down or to be fenced");
   }

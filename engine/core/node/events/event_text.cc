@@ -268,7 +268,7 @@ std::string refusal_reason(const NodeState& node, const messages::BrokerRegistra
       return "expected the cluster id " + quote(node.config.cluster_id) + ", found " + quote(request.cluster_id);
     case ErrorCode::duplicate_broker_registration: {
       const BrokerRegistration* old = node.image.cluster().broker(request.broker_id);
-      if (old == nullptr || !node.brokers.states.has_lease({old->id, old->epoch}))
+      if (old == nullptr || !node.brokers.lives.of({old->id, old->epoch}).has_lease())
         return "its previous process is still being removed from its partitions";
       return "another process with this id still has a lease, and had registered" + first_address(old->endpoints);
     }

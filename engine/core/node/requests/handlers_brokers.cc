@@ -25,16 +25,15 @@ Outcome handle_broker_registration(HandlerCall& call) {
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
   ActiveBrokers& brokers = call.node.brokers;
   brokers.ahead.note_broker(request.broker_id);
-  brokers.late.note(request, call.node);
   const RegisterBrokerOutcome decided =
-      register_broker(call.handler(), brokers.states, call.node.raft.voters.kraft_version(), request, call.records);
+      register_broker(call.handler(), brokers.lives, call.node.raft.voters.kraft_version(), request, call.records);
   Outcome outcome = encode_and_append(call, request, decided.response);
   if (outcome.refused) return outcome;
   events::note_refusal(call.node, call.context, request, decided.response.error_code);
-  if (decided.new_incarnation) brokers.states.forget(request.broker_id, call.out);
+  if (decided.new_incarnation) brokers.lives.forget(request.broker_id, call.out);
   if (decided.response.error_code == ErrorCode::duplicate_broker_registration)
-    brokers.states.note_successor(request.broker_id, call.context.arrival);
-  brokers.states.note_copied(request.broker_id, decided.copied_directories);
+    brokers.lives.note_successor(request.broker_id, call.context.arrival);
+  brokers.lives.note_copied(request.broker_id, decided.copied_directories);
   brokers.work.add(decided.work, {request.broker_id, decided.previous_epoch});
   note_broker_change(call);
   return outcome;
@@ -48,15 +47,15 @@ Outcome handle_broker_heartbeat(HandlerCall& call) {
   brokers.ahead.note_broker(request.broker_id);
   // A heartbeat that has waited too long gets an error, but it renewed the broker's lease when it arrived.
   if (call.is_late(call.node.config.broker_heartbeat_interval_ms / 2)) {
-    const auto update = note_late_heartbeat(call.handler(), brokers.states, request);
-    if (update) brokers.states.apply(*update, call.out);
+    const auto update = note_late_heartbeat(call.handler(), brokers.lives, request);
+    if (update) brokers.lives.apply(*update, call.out);
     return refuse_request(call, request, ErrorCode::request_timed_out);
   }
   const BrokerIncarnation broker{request.broker_id, request.broker_epoch};
-  const HeartbeatOutcome decided = broker_heartbeat(call.handler(), brokers.states, request, call.records);
+  const HeartbeatOutcome decided = broker_heartbeat(call.handler(), brokers.lives, request, call.records);
   Outcome outcome = encode_and_append(call, request, decided.response);
   if (outcome.refused) return outcome;
-  if (decided.update) brokers.states.apply(*decided.update, call.out);
+  if (decided.update) brokers.lives.apply(*decided.update, call.out);
   brokers.work.add(decided.work, broker);
   brokers.work.add_offline_directories(broker, decided.lost_directories);
   note_broker_change(call);
@@ -81,7 +80,7 @@ Outcome handle_unregister_broker(HandlerCall& call) {
     call.node.events.unregistering[request.broker_id].set(call.context);
     call.node.brokers.work.add(BrokerChangeKind::unregister, *decided.in_slices);
   } else if (decided.response.error_code == ErrorCode::none) {
-    call.node.brokers.states.forget(request.broker_id, call.out);
+    call.node.brokers.lives.forget(request.broker_id, call.out);
   }
   note_broker_change(call);
   return outcome;

@@ -245,11 +245,11 @@ Outcome handle_allocate_producer_ids(HandlerCall& call) {
 }
 Outcome handle_assign_replicas_to_dirs(HandlerCall& call) {
   const auto decide = [&](const HandlerContext& context, const auto& request, RecordList& records) {
-    const BrokerStates& states = call.node.brokers.states;
-    const auto has_session = [&](BrokerIncarnation broker) { return states.of(broker).has_session(); };
+    const BrokerLives& lives = call.node.brokers.lives;
+    const auto has_session = [&](BrokerIncarnation broker) { return lives.of(broker).has_session(); };
     const BrokerIncarnation named{request.broker_id, request.broker_epoch};
-    const Sender sender = states.is_known_to_run(named) ? Sender::registered_process
-                          : states.has_lease(named)     ? Sender::unknown
+    const Sender sender = lives.is_known_to_run(named)  ? Sender::registered_process
+                          : lives.of(named).has_lease() ? Sender::unknown
                                                         : Sender::without_lease;
     return assign_replicas_to_dirs(context, request, records, has_session, sender);
   };

@@ -25,9 +25,9 @@ HaywardStatusResponse::Broker broker_status(const NodeState& node, const BrokerR
     row.port = broker.endpoints.front().port;
   }
   if (broker.rack) row.rack = *broker.rack;
-  const BrokerState state = node.brokers.states.of({broker.id, broker.epoch});
-  if (state.leased) row.lease_age_ms = age_ms(state.last_contact, now);
-  row.metadata_offset = state.metadata_offset;
+  const BrokerLife& life = node.brokers.lives.of({broker.id, broker.epoch});
+  if (life.has_lease()) row.lease_age_ms = age_ms(life.last_contact, now);
+  row.metadata_offset = life.metadata_offset;
   row.leader_count = static_cast<std::int32_t>(node.image.topics().led_by(broker.id).size());
   row.replica_count = static_cast<std::int32_t>(node.image.topics().replica_of(broker.id).size());
   row.directory_count = static_cast<std::int32_t>(broker.log_dirs.size());

@@ -1,11 +1,10 @@
 // Brokers that are late after a failover (invariant L13), brokers that apply no metadata, and their addresses.
-#include "engine/core/node/brokers/late_brokers.h"
-
 #include <algorithm>
 #include <vector>
 
 #include "engine/core/control/brokers/broker_watch.h"
 #include "engine/core/node/brokers/broker_addresses.h"
+#include "engine/core/node/brokers/settled_offset.h"
 #include "schemas/messages/alter_partition_reassignments_request.h"
 #include "schemas/messages/alter_partition_reassignments_response.h"
 #include "schemas/messages/elect_leaders_request.h"

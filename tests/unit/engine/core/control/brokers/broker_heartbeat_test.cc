@@ -105,7 +105,7 @@ TEST(BrokerHeartbeat, AnOldHeartbeatDoesNotUnfenceABrokerThatMayStop) {
   expect_answer(controller.handle(heartbeat), true, true, true);
   EXPECT_EQ(controller.handle(old_heartbeat).error_code, ErrorCode::stale_broker_epoch);
   EXPECT_TRUE(controller.broker(1).fenced);
-  EXPECT_FALSE(controller.state_of(1).leased) << "another process with this id must be able to register";
+  EXPECT_FALSE(controller.state_of(1).has_lease()) << "another process with this id must be able to register";
   expect_answer(controller.handle(heartbeat), true, true, true);
 }
 
@@ -165,7 +165,7 @@ TEST(BrokerHeartbeat, AHeartbeatWithALowerOffsetIsIgnoredAndLoggedOnce) {  // KI
   EXPECT_TRUE(std::holds_alternative<LogLine>(controller.effects[0]));
   controller.handle(heartbeat);
   EXPECT_TRUE(controller.effects.empty()) << "only the first ignored heartbeat is logged";
-  const BrokerState state = controller.state_of(1);
+  const BrokerLife state = controller.state_of(1);
   EXPECT_EQ(state.ignored_heartbeats, 2u);
   EXPECT_EQ(state.metadata_offset, recorded);
   EXPECT_EQ(controller.advance_time_ms(4020), Ids{1}) << "an ignored heartbeat does not renew the lease";
@@ -205,14 +205,14 @@ TEST(BrokerHeartbeat, ALateHeartbeatRenewsTheLeaseAndItsOffsetIsRecorded) {  // 
   const BrokerEpoch epoch = controller.register_broker(1);
   const auto heartbeat = controller.heartbeat(1);
   const auto update = controller.call(2, [&](const HandlerContext& context, RecordList&) {
-    return note_late_heartbeat(context, controller.states, heartbeat);
+    return note_late_heartbeat(context, controller.lives, heartbeat);
   });
   ASSERT_TRUE(update.has_value());
   Effects out;
-  controller.states.apply(*update, out);
+  controller.lives.apply(*update, out);
   ASSERT_EQ(out.size(), 1u);
   EXPECT_TRUE(std::holds_alternative<GrantLease>(out[0]));
-  EXPECT_EQ(controller.states.of({NodeId{1}, epoch}).metadata_offset, heartbeat.current_metadata_offset);
+  EXPECT_EQ(controller.lives.of({NodeId{1}, epoch}).metadata_offset, heartbeat.current_metadata_offset);
   EXPECT_TRUE(controller.broker(1).fenced) << "a late heartbeat does not unfence the broker";
 }
 

@@ -34,11 +34,11 @@ TEST(ControlledShutdown, ABrokerThatMayStopGetsNoNewLease) {
   const auto request = wants_shutdown(controller, 2);
   ASSERT_TRUE(controller.handle(request).should_shut_down);
   const auto update = controller.call(2, [&](const HandlerContext& context, RecordList&) {
-    return note_late_heartbeat(context, controller.states, request);
+    return note_late_heartbeat(context, controller.lives, request);
   });
   ASSERT_TRUE(update.has_value());
   Effects out;
-  controller.states.apply(*update, out);
+  controller.lives.apply(*update, out);
   EXPECT_TRUE(out.empty()) << "the next process of this broker could not register until the lease has expired";
 }
 

@@ -96,10 +96,10 @@ TEST(Fencing, ExpiriesFromAnEarlierControllerEpochAreIgnored) {
   TestController controller;
   controller.start_broker(1);
   const BrokerIncarnation broker = controller.incarnation_of(1);
-  EXPECT_TRUE(controller.states.take_expired({Epoch{0}, {broker}}).empty());
-  EXPECT_TRUE(controller.states.has_lease(broker));
-  EXPECT_EQ(controller.states.take_expired({Epoch{1}, {broker}}).size(), 1u);
-  EXPECT_TRUE(controller.states.take_expired({Epoch{1}, {broker}}).empty()) << "a lease expires only once";
+  EXPECT_TRUE(controller.expire({Epoch{0}, {broker}}).empty());
+  EXPECT_TRUE(controller.lives.of(broker).has_lease());
+  EXPECT_EQ(controller.expire({Epoch{1}, {broker}}).size(), 1u);
+  EXPECT_TRUE(controller.expire({Epoch{1}, {broker}}).empty()) << "a lease expires only once";
 }
 
 TEST(Fencing, ExpiriesOfAnOldIncarnationAreIgnored) {
@@ -107,17 +107,17 @@ TEST(Fencing, ExpiriesOfAnOldIncarnationAreIgnored) {
   const BrokerEpoch old_epoch = controller.register_broker(1, 1);
   controller.register_broker(1, 2);
   controller.handle(controller.heartbeat(1));
-  EXPECT_TRUE(controller.states.take_expired({Epoch{1}, {{NodeId{1}, old_epoch}}}).empty());
+  EXPECT_TRUE(controller.expire({Epoch{1}, {{NodeId{1}, old_epoch}}}).empty());
 }
 
 TEST(Fencing, DeactivationEndsAllLeases) {
   TestController controller;
   controller.start_broker(1);
   Effects out;
-  controller.states.deactivate(out);
+  controller.lives.deactivate(out);
   ASSERT_EQ(out.size(), 1u);
   EXPECT_TRUE(std::holds_alternative<ResetLeases>(out[0]));
-  EXPECT_FALSE(controller.states.has_lease(controller.incarnation_of(1)));
+  EXPECT_FALSE(controller.lives.of(controller.incarnation_of(1)).has_lease());
 }
 
 TEST(Fencing, TheLastIsrMemberStaysInTheIsrOrMovesToTheElr) {

@@ -246,7 +246,7 @@ TEST(RegisterBroker, ShutdownsCountAsUncleanBelowRequestVersion3) {
   auto request = controller.registration(1, 2);
   request.previous_broker_epoch = epoch;
   controller.call(2, [&](const HandlerContext& context, RecordList& list) {
-    return register_broker(context, controller.states, controller.kraft_version, request, list);
+    return register_broker(context, controller.lives, controller.kraft_version, request, list);
   });
   EXPECT_FALSE(controller.partition("t1").in_elr(NodeId{1}));
 }

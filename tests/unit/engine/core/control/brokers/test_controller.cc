@@ -21,7 +21,7 @@ TestController::TestController(Options options)
       deaf_time_(session_timeout_ms) {
   config.node_id = NodeId{100};
   config.cluster_id = test_cluster_id;
-  states.activate(image.cluster(), epoch_, now(), effects);
+  lives.activate(image.cluster(), epoch_, now(), effects);
   apply_effects();
 }
 
@@ -55,9 +55,9 @@ messages::BrokerRegistrationRequest TestController::registration(std::int32_t id
 
 messages::BrokerRegistrationResponse TestController::handle(const messages::BrokerRegistrationRequest& registration) {
   const auto outcome = call(4, [&](const HandlerContext& context, RecordList& records) {
-    return core::register_broker(context, states, kraft_version, registration, records);
+    return core::register_broker(context, lives, kraft_version, registration, records);
   });
-  if (outcome.new_incarnation) states.forget(registration.broker_id, effects);
+  if (outcome.new_incarnation) lives.forget(registration.broker_id, effects);
   apply_effects();
   return outcome.response;
 }
@@ -86,9 +86,9 @@ messages::BrokerHeartbeatResponse TestController::handle(const messages::BrokerH
   const BrokerIncarnation broker{heartbeat.broker_id, heartbeat.broker_epoch};
   leases.touch(broker, heartbeat.current_metadata_offset, next_offset(), now());
   const auto outcome = call(2, [&](const HandlerContext& context, RecordList& records) {
-    return broker_heartbeat(context, states, heartbeat, records);
+    return broker_heartbeat(context, lives, heartbeat, records);
   });
-  if (outcome.update) states.apply(*outcome.update, effects);
+  if (outcome.update) lives.apply(*outcome.update, effects);
   apply_effects();
   return outcome.response;
 }
@@ -99,7 +99,7 @@ messages::UnregisterBrokerResponse TestController::unregister(std::int32_t id) {
   const auto response = call(0, [&](const HandlerContext& context, RecordList& records) {
     return unregister_broker(context, unregistration, records).response;
   });
-  if (response.error_code == ErrorCode::none) states.forget(unregistration.broker_id, effects);
+  if (response.error_code == ErrorCode::none) lives.forget(unregistration.broker_id, effects);
   apply_effects();
   return response;
 }
@@ -115,7 +115,7 @@ Ids TestController::advance_time_ms(std::int64_t ms) {
     const DeafTime::Verdict verdict = deaf_time_.review(expired->controller_epoch, leases.last_expired());
     for (const GrantLease& again : verdict.extended) apply_lease_effect(leases, access_, again);
     if (verdict.expired.brokers.empty()) continue;
-    const auto brokers = states.take_expired(verdict.expired);
+    const auto brokers = expire(verdict.expired);
     call(0,
          [&](const HandlerContext& context, RecordList& records) { return fence_brokers(context, brokers, records); });
     for (const BrokerIncarnation& broker : brokers) fenced.push_back(broker.id.value);
@@ -127,9 +127,9 @@ Ids TestController::advance_time_ms(std::int64_t ms) {
 
 void TestController::fail_over() {
   effects.clear();
-  states.deactivate(effects);
+  lives.deactivate(effects);
   epoch_ = Epoch{epoch_.value + 1};
-  states.activate(image.cluster(), epoch_, now(), effects);
+  lives.activate(image.cluster(), epoch_, now(), effects);
   apply_effects();
 }
 

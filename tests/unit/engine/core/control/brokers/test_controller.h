@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "engine/core/control/brokers/broker_heartbeat.h"
-#include "engine/core/control/brokers/broker_states.h"
+#include "engine/core/control/brokers/broker_lives.h"
 #include "engine/core/control/brokers/describe_cluster.h"
 #include "engine/core/control/brokers/register_broker.h"
 #include "engine/core/control/brokers/unregister_broker.h"
@@ -49,11 +49,15 @@ class TestController : public TestCluster {
   messages::UnregisterBrokerResponse unregister(std::int32_t id);
 
   const BrokerRegistration& broker(std::int32_t id) const { return *image.cluster().broker(NodeId{id}); }
-  BrokerState state_of(std::int32_t id) const { return states.of(incarnation_of(id)); }
+  BrokerLife state_of(std::int32_t id) const { return lives.of(incarnation_of(id)); }
   std::int64_t log_end() const { return next_offset().value; }
 
   // Lets time pass while the controller runs, and fences brokers whose leases expire. Returns the ids of these brokers.
   Ids advance_time_ms(std::int64_t ms);
+  // Returns the brokers that must be fenced. None of them shows another sign of life.
+  std::vector<BrokerIncarnation> expire(const LeasesExpired& expired) {
+    return lives.expire(expired, [](NodeId) { return Expiry{}; }, effects);
+  }
   // Lets time pass while the controller does not run.
   void pause_ms(std::int64_t ms) {
     deaf_time_.add({now(), now() + ms_to_ns(ms)});
@@ -75,7 +79,7 @@ class TestController : public TestCluster {
   }
 
   Effects effects;  // the effects of the last handler that ran
-  BrokerStates states;
+  BrokerLives lives;
   LeaseTable leases;
   std::int16_t kraft_version;
 
