@@ -21,6 +21,7 @@ namespace hayward::core {
 enum class Stage : std::uint8_t {
   unleased,      // it has sent no heartbeat yet, or its lease has expired
   late,          // it may not have found this controller, and would not learn that it leads; so elections avoid it
+  fetching,      // it has sent no heartbeat either, but it has fetched metadata from this controller
   overdue,       // Java's controller would have fenced it; new partitions and shutdowns no longer wait for it
   heard,         // its heartbeats renew its lease
   fenced_early,  // its lease goes on, to keep out another broker that has the same id by mistake
@@ -29,6 +30,8 @@ enum class Stage : std::uint8_t {
 };
 
 enum class Cause : std::uint8_t {
+  fetch,      // of metadata, unless another process has tried to register with its id
+  contest,    // another process tries that, so the fetch may have been its own
   heartbeat,  // after an early fence, only one that has arrived later; it shows that the fence was a mistake
   grant,      // follows the heartbeat, unless the broker is still being removed from its ISRs
   extension,  // the lease has run out, but judge_expiry() extends it
@@ -41,15 +44,16 @@ constexpr Stage next_stage(Stage stage, Cause cause) {
   using enum Stage;
   constexpr std::nullopt_t stays = std::nullopt;
   // clang-format off
-  constexpr std::optional<Stage> transitions[][6] = {
-      //                  heartbeat  grant  extension  expiry    evidence      shutdown
-      /* unleased     */ {stays,     heard, stays,     stays,    stays,        stopped},
-      /* late         */ {heard,     stays, overdue,   unleased, fenced_early, stays},
-      /* overdue      */ {heard,     stays, stays,     unleased, fenced_early, stays},
-      /* heard        */ {stays,     stays, stays,     unleased, fenced_early, stopped},
-      /* fenced_early */ {heard,     stays, stays,     crashed,  stays,        stays},
-      /* crashed      */ {unleased,  stays, stays,     stays,    stays,        stays},
-      /* stopped      */ {stays,     stays, stays,     stays,    stays,        stays},
+  constexpr std::optional<Stage> transitions[][8] = {
+      //                  fetch     contest  heartbeat  grant  extension  expiry    evidence      shutdown
+      /* unleased     */ {stays,    stays,   stays,     heard, stays,     stays,    stays,        stopped},
+      /* late         */ {fetching, stays,   heard,     stays, overdue,   unleased, fenced_early, stays},
+      /* fetching     */ {stays,    late,    heard,     stays, overdue,   unleased, fenced_early, stays},
+      /* overdue      */ {stays,    stays,   heard,     stays, stays,     unleased, fenced_early, stays},
+      /* heard        */ {stays,    stays,   stays,     stays, stays,     unleased, fenced_early, stopped},
+      /* fenced_early */ {stays,    stays,   heard,     stays, stays,     crashed,  stays,        stays},
+      /* crashed      */ {stays,    stays,   unleased,  stays, stays,     stays,    stays,        stays},
+      /* stopped      */ {stays,    stays,   stays,     stays, stays,     stays,    stays,        stays},
   };
   // clang-format on
   return transitions[std::to_underlying(stage)][std::to_underlying(cause)].value_or(stage);
@@ -95,7 +99,7 @@ struct BrokerLife {
     bool is_stalled = false;
   } progress{};
 
-  bool is_late() const { return stage == Stage::late || stage == Stage::overdue; }
+  bool is_late() const { return stage == Stage::late || stage == Stage::fetching || stage == Stage::overdue; }
   bool has_session() const { return is_late() || stage == Stage::heard; }
   bool has_lease() const { return has_session() || stage == Stage::fenced_early; }
   bool is_fenced_early() const { return stage == Stage::fenced_early || stage == Stage::crashed; }

@@ -193,9 +193,16 @@ std::vector<BrokerIncarnation> BrokerLives::expire(const LeasesExpired& expired,
   return fenced;
 }
 
+void BrokerLives::note_fetch(NodeId broker) {
+  if (BrokerLife* life = find(broker); life != nullptr && life->contested_at == no_sign) advance(*life, Cause::fetch);
+}
+
 void BrokerLives::note_successor(NodeId broker, MonoTime arrival) {
   std::erase_if(copied_, [broker](const LostDirectory& copied) { return copied.broker == broker; });
-  if (BrokerLife* life = find(broker)) life->contested_at = arrival;
+  BrokerLife* life = find(broker);
+  if (life == nullptr) return;
+  life->contested_at = arrival;
+  advance(*life, Cause::contest);
 }
 
 void BrokerLives::note_copied(NodeId broker, std::span<const DirectoryId> directories) {

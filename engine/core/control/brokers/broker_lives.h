@@ -71,6 +71,7 @@ class BrokerLives {
   std::vector<BrokerIncarnation> expire(const LeasesExpired& expired, const std::function<Expiry(NodeId)>& expiry_of,
                                         Effects& out);
 
+  void note_fetch(NodeId broker);
   // Another process has tried to register with the id of this broker, and must wait.
   void note_successor(NodeId broker, MonoTime arrival);
   // See RegisterBrokerOutcome. This is known until another process tries to register, or until a failover.

@@ -62,6 +62,12 @@ void note_probe_answer(NodeState& node, NodeId broker, MonoTime now) {
   life->probes.is_unanswered = false;
 }
 
+void note_fetch_of_late_broker(NodeState& node, NodeId replica) {
+  if (!node.brokers.lives.any_is_late() || replica < NodeId{0}) return;
+  const NodeId broker = broker_of_replica(node, replica);
+  if (last_fetch_by_process_of(node, broker)) node.brokers.lives.note_fetch(broker);
+}
+
 Expiry expiry_of(const NodeState& node, NodeId broker, const LeasesExpired& expired, MonoTime now) {
   const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
   return {.now = now,

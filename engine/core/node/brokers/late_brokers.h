@@ -12,6 +12,8 @@ const BrokerLives* awaited_brokers_for_elections(const NodeState& node);
 // Call this after each event. Asks for the probes that are due, and returns when to call it again.
 MonoTime poll_probes(NodeState& node, MonoTime now, Effects& out);
 void note_probe_answer(NodeState& node, NodeId broker, MonoTime now);
+// Call this when the leader has noted a fetch of this replica.
+void note_fetch_of_late_broker(NodeState& node, NodeId replica);
 
 Expiry expiry_of(const NodeState& node, NodeId broker, const LeasesExpired& expired, MonoTime now);
 

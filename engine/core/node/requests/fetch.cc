@@ -5,6 +5,7 @@
 
 #include "engine/core/control/request/access.h"
 #include "engine/core/encode_response.h"
+#include "engine/core/node/brokers/late_brokers.h"
 #include "engine/core/raft/requests/fetch.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/fetch_response.h"
@@ -120,6 +121,7 @@ void note_progress(NodeState& node, const FetchParameters& call, const raft::Fet
     raft::Context context = node.raft_context(now, out);
     raft::commit_up_to(context, leader.high_watermark());
   }
+  note_fetch_of_late_broker(node, call.replica.id);
 }
 
 }  // namespace
@@ -179,6 +181,7 @@ void note_observers(NodeState& node, const ObserverContacts& contacts, MonoTime 
     if (raft.voters.last().has(replica)) continue;  // it became a voter in the meantime
     leader->fetched(replica, contact.fetch_offset, contact.log_end, raft.voters.last(), contact.at.mono);
     note_fetch_of_forwarder(node, contact.replica, contact.fetch_offset, now);
+    note_fetch_of_late_broker(node, contact.replica);
   }
 }
 

@@ -201,6 +201,40 @@ TEST_F(AfterFailover, AnElectionAvoidsALateBrokerWhichIsThenFenced) {
   EXPECT_TRUE(log.contains("broker 2 answers probes, but may have missed a change of its partitions")) << log;
 }
 
+TEST_F(AfterFailover, ForAnElectionAFetchCountsAsArrival) {
+  watch_all();
+  hear(3);
+  fetching = {2};
+  pass(100);
+  request_controlled_shutdown(1);
+  EXPECT_EQ(partition("t", 0).leader, NodeId{2});
+  EXPECT_EQ(fenced_after(9001, 3), Ids{1}) << "its fetches bring it the news";
+}
+
+TEST_F(AfterFailover, TheFetchOfASecondProcessIsNoArrival) {
+  watch_all();
+  hear(3);
+  fetching = {2};
+  pass(100);
+  ASSERT_EQ(register_broker(2, 50).error_code, ErrorCode::duplicate_broker_registration);
+  pass(100);
+  request_controlled_shutdown(1);
+  EXPECT_EQ(partition("t", 0).leader, NodeId{3});
+}
+
+TEST_F(AfterFailover, AnElectionAvoidsAnOverdueBrokerAlthoughItFetches) {
+  watch_all();
+  hear(1);
+  hear(3);
+  fetching = {2};
+  pass(9001);
+  expire({2});
+  pass(100);
+  request_controlled_shutdown(1);
+  EXPECT_EQ(partition("t", 0).leader, NodeId{3});
+  EXPECT_FALSE(broker(2).fenced);
+}
+
 TEST_F(AfterFailover, ALateLeaderIsFencedIfItsIsrHasShrunk) {
   watch_all();
   hear(2);
@@ -287,7 +321,6 @@ class MovesAfterFailover : public AfterFailover, public ::testing::WithParamInte
  protected:
   MovesAfterFailover() {
     watch_all();
-    fetching = {2, 3};
     create_topic("u", 1, {1, 2, 3});
     reorder("t", {NodeId{2}, NodeId{1}, NodeId{3}});
     reorder("u", {NodeId{3}, NodeId{1}, NodeId{2}});
@@ -339,6 +372,7 @@ TEST_P(MovesAfterFailover, ARequestedElectionDoesNotWaitForAHeartbeat) {
 
 TEST_P(MovesAfterFailover, ARequestedElectionRefusesABrokerThatJavaWouldHaveFenced) {
   hear(3);
+  fetching = {2};
   pass(9001);
   expire({2});
   ASSERT_FALSE(broker(2).fenced);
@@ -350,8 +384,8 @@ TEST_P(MovesAfterFailover, ARequestedElectionRefusesABrokerThatJavaWouldHaveFenc
 TEST_P(MovesAfterFailover, ADemotedBrokerLeadsUntilItsSuccessorHasArrived) {
   demote(1);
   EXPECT_EQ(leaders_after(2000), (Ids{1, 1}));
-  hear(2);
-  EXPECT_EQ(leaders_after(1000), (Ids{2, 2}));
+  fetching = {2};
+  EXPECT_EQ(leaders_after(1100), (Ids{2, 2}));
 }
 
 TEST_F(AfterFailover, ALateBrokerHoldsUpAControlledShutdownNoLongerThanUnderJava) {
