@@ -111,7 +111,7 @@ MonoTime poll_forwarded_changes(NodeState& node, MonoTime now, Effects& out) {
         return false;
       }
       if (reason == WaitFor::linger) waiting.send(node.sent_errors, out);
-      else node.waiting.add(WaitFor::turn, std::move(waiting));
+      else node.waiting.add(waiting.forwarder ? WaitFor::turn : WaitFor::broker_turn, std::move(waiting));
       return true;
     });
   }

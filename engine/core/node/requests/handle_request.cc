@@ -113,8 +113,8 @@ void respond(NodeState& node, const Request& request, Outcome outcome, Effects& 
                          .refusal = std::move(outcome.refusal),
                          .errors = std::move(outcome.errors),
                          .refusal_errors = std::move(outcome.refusal_errors),
-                         .forwarder = outcome.forwarder};
-  if (outcome.wait == WaitFor::busy_broker) waiting.due = outcome.forwarder->free_at;
+                         .forwarder = outcome.forwarder,
+                         .due = outcome.due};
   // If the response is ready and this node is the only voter, the request is not needed any more. Otherwise keep it:
   // another voter may become the leader before the response is sent, and then this node handles the request again.
   const bool is_ready =

@@ -32,6 +32,25 @@ namespace {
 
 using namespace messages;
 
+// Brokers end the moves of a reassignment as fast as they are answered. But each broker takes its own time to apply
+// such a change, so during a quick series, they name different leaders, and consumers of librdkafka 2.3 can stall.
+// So these requests take turns at regular times, for which they wait as long as for Java's linger on average.
+MonoTime turn_of_moves(const HandlerCall& call, const AlterPartitionRequest& request) {
+  const Topics& topics = call.node.image.topics();
+  const MonoTime arrival = call.context.arrival;
+  const std::int64_t period_ns = 2 * ms_to_ns(call.node.config.linger_ms);
+  if (period_ns == 0 || topics.reassigning().empty()) return arrival;
+  std::size_t left = call.node.config.partitions_per_scan;
+  for (const auto& topic : request.topics) {
+    for (const auto& item : topic.partitions) {
+      if (left-- == 0) return arrival;
+      const Partition* partition = topics.partition(topic.topic_id, item.partition_index);
+      if (partition != nullptr && partition->is_reassigning()) return arrival + (period_ns - arrival.ns % period_ns);
+    }
+  }
+  return arrival;
+}
+
 // Splits long AlterPartition requests. If a broker fails, each remaining broker removes it from the ISRs of the
 // partitions that the remaining broker leads. This can be very many partitions in one request.
 class AlterPartitionParts {
@@ -259,6 +278,7 @@ Outcome handle_alter_partition(HandlerCall& call) {
   AlterPartitionRequest request;
   if (auto refused = decode_request(call, request)) return std::move(*refused);
   if (!call.is_active()) return refuse_request(call, request, ErrorCode::not_controller);
+  if (const MonoTime turn = turn_of_moves(call, request); call.now.mono < turn) return wait_for_busy_broker(turn);
   return handle_in_parts_if_long<AlterPartitionParts>(call, request);
 }
 

@@ -36,6 +36,7 @@ struct Outcome {
   ErrorCode unsent_error = ErrorCode::none;
   WaitFor wait = WaitFor::commit;
   BrokerIncarnation leaving_broker{};     // for WaitFor::broker_removal: the broker that must be removed first
+  MonoTime due{};                         // for WaitFor::busy_broker: until when
   Buffer response;                        // header and body
   std::unique_ptr<RequestParts> parts{};  // for WaitFor::next_part: handles the request in parts
   Buffer refusal{};                       // for WaitFor::replay: the response if a record is refused
@@ -278,6 +279,10 @@ void add_throttle_time(const HandlerCall& call, const std::optional<MutationQuot
   if (quota->throttle_time_ms() > 0) note_limit(call, Limit::mutation_rate);
 }
 
+inline Outcome wait_for_busy_broker(MonoTime until) {
+  return {.wait = WaitFor::busy_broker, .due = until, .response = {}};
+}
+
 // Whether call.records must not be appended yet (forwarded_changes.h). The wait must not make a request time out.
 template <class Request>
 bool waits_for_busy_broker(const HandlerCall& call, const Request& request) {
@@ -298,9 +303,7 @@ Outcome decide_and_append(HandlerCall& call, const Request& request, Decide&& de
   auto response = decide(context, request, call.records);
   if (call.records.size() <= rules.max_records && waits_for_busy_broker(call, request)) {
     if (quota) quota->refund();
-    Outcome later;
-    later.wait = WaitFor::busy_broker;
-    return later;
+    return wait_for_busy_broker(call.broker_free_at);
   }
   add_throttle_time(call, quota, response);
   if (call.records.size() > rules.max_records) return refuse_at_limit(call, request, Limit::records);

@@ -1,4 +1,6 @@
 // Shutdowns, preferred elections and demotions move their leaderships at once. Only a very large shutdown has slices.
+#include "schemas/messages/alter_partition_reassignments_request.h"
+#include "schemas/messages/alter_partition_reassignments_response.h"
 #include "schemas/messages/alter_partition_request.h"
 #include "schemas/messages/alter_partition_response.h"
 #include "schemas/messages/elect_leaders_request.h"
@@ -51,6 +53,20 @@ class LeaderMoves : public BrokerSlices {
     machine.ask(8, request);
     ASSERT_TRUE(broker(id).in_controlled_shutdown);
     ASSERT_GT(led_by(id), 0U);
+  }
+  // The first member is the sender.
+  AlterPartitionRequest new_isr(std::string_view name, std::int32_t index, const std::vector<std::int32_t>& isr) {
+    AlterPartitionRequest request;
+    request.broker_id = NodeId{isr[0]};
+    request.broker_epoch = broker(isr[0]).epoch;
+    auto& topic = request.topics.push_back(arena);
+    topic.topic_id = image().topics().find(name)->id;
+    auto& item = topic.partitions.push_back(arena);
+    item.partition_index = PartitionIndex{index};
+    item.leader_epoch = partition(name, index).leader_epoch;
+    item.partition_epoch = partition(name, index).partition_epoch;
+    for (const std::int32_t id : isr) item.new_isr_with_epochs.push_back(arena, {NodeId{id}, broker(id).epoch});
+    return request;
   }
   // Broker 1 is the preferred leader of every third partition, and only those move.
   void expect_leader_epochs(std::int32_t moves) {
@@ -116,21 +132,37 @@ TEST_F(LeaderMoves, AStoppingFollowerDoesNotFreezeItsIsrs) {
   start(200);
   begin_shutdown(1);
   const auto replace_isr = [&](std::int32_t index) {
-    AlterPartitionRequest request;
-    request.broker_id = NodeId{2};
-    request.broker_epoch = broker(2).epoch;
-    auto& topic = request.topics.push_back(arena);
-    topic.topic_id = image().topics().find("t")->id;
-    auto& item = topic.partitions.push_back(arena);
-    item.partition_index = PartitionIndex{index};
-    item.leader_epoch = partition("t", index).leader_epoch;
-    item.partition_epoch = partition("t", index).partition_epoch;
-    for (const std::int32_t id : {2, 1}) item.new_isr_with_epochs.push_back(arena, {NodeId{id}, broker(id).epoch});
-    return machine.asked<AlterPartitionResponse>(request).topics[0].partitions[0].error_code;
+    return machine.asked<AlterPartitionResponse>(new_isr("t", index, {2, 1})).topics[0].partitions[0].error_code;
   };
   EXPECT_EQ(replace_isr(598), ErrorCode::none);
   finish();
   EXPECT_EQ(replace_isr(1), ErrorCode::ineligible_replica) << "it has left this ISR";
+}
+
+TEST_F(LeaderMoves, TheMovesOfAReassignmentEndAtRegularTimesAndOtherIsrsChangeAtOnce) {
+  machine.config.linger_ms = 25;
+  start(1);
+  create_topic("moving", 3, {1});
+  AlterPartitionReassignmentsRequest moves;
+  auto& topic = moves.topics.push_back(arena, {.name = "moving"});
+  const std::vector target{NodeId{2}};
+  for (const std::int32_t index : {0, 1, 2})
+    topic.partitions.push_back(arena, {.partition_index = PartitionIndex{index}}).replicas = std::span(target);
+  ASSERT_EQ(machine.asked<AlterPartitionReassignmentsResponse>(moves).error_code, ErrorCode::none);
+  const auto ms_until_answered = [&](const AlterPartitionRequest& request) {
+    constexpr std::uint32_t connection = 9;
+    machine.ask(connection, request);
+    std::int64_t ms = 0;
+    for (finish(); !machine.answered(connection) && ms < 1000; ++ms, finish()) machine.advance_time_ms(1);
+    EXPECT_TRUE(machine.answer<AlterPartitionResponse>(connection).has_value());
+    return ms;
+  };
+  EXPECT_LE(ms_until_answered(new_isr("moving", 0, {1, 2})), 50);
+  EXPECT_EQ(ms_until_answered(new_isr("t", 0, {1, 2})), 0);
+  EXPECT_EQ(ms_until_answered(new_isr("moving", 1, {1, 2})), 50);
+  machine.advance_time_ms(30);
+  EXPECT_EQ(ms_until_answered(new_isr("moving", 2, {1, 2})), 20);
+  EXPECT_TRUE(image().topics().reassigning().empty());
 }
 
 class MovesWithAndWithoutElr : public LeaderMoves, public ::testing::WithParamInterface<bool> {
