@@ -34,14 +34,15 @@ class Mishap:
     title: str
     harmless: bool  # it is over before any of Kafka's timeouts, so it needs no reaction
     happen: Happening
+    has_fixed_length: bool = True  # otherwise the loss with acks=1 depends on when the benchmark ends it
 
 
 CATALOGUE: list[Mishap] = []
 
 
-def mishap(title: str, harmless: bool = False) -> Callable[[Happening], Happening]:
+def mishap(title: str, harmless: bool = False, has_fixed_length: bool = True) -> Callable[[Happening], Happening]:
     def add(happen: Happening) -> Happening:
-        CATALOGUE.append(Mishap(happen.__name__.replace("_", "-"), title, harmless, happen))
+        CATALOGUE.append(Mishap(happen.__name__.replace("_", "-"), title, harmless, happen, has_fixed_length))
         return happen
     return add
 
@@ -327,7 +328,7 @@ def rack_dies_with_closed_ports(day: Observation) -> None:
     cluster.center.power_off(day.leader.node_id, *RACK)
 
 
-@mishap("The leader is killed, and a new topic has a replica that reaches no controller")
+@mishap("The leader is killed, and a new topic has a replica that reaches no controller", has_fixed_length=False)
 def new_topic_with_late_replica(day: Observation) -> None:
     cluster = day.cluster
     cluster.wait_until_probes_count()

@@ -48,7 +48,7 @@ def is_worse(column: str, hayward: float, java: float, harmless: bool) -> bool:
 
 
 def worse_columns(mishap: Mishap, hayward: Summary, java: Summary) -> list[str]:
-    pairs = {column: (hayward.figures[column], java.figures[column]) for column in COLUMNS}
+    pairs = {column: (hayward.figures[column], java.figures[column]) for column in COLUMNS if column != "lost_1" or mishap.has_fixed_length}
     return [column for column, (ours, theirs) in pairs.items()
             if ours is not None and theirs is not None and is_worse(column, ours, theirs, mishap.harmless)]
 

@@ -81,6 +81,7 @@ def test_errors_are_recognized_by_their_level_in_both_logs():
     (REAL, sample(lost_all=1), sample(), True),
     (REAL, sample(lost_1=4), sample(lost_1=1), False),
     (REAL, sample(lost_1=5), sample(lost_1=1), True),
+    (next(each for each in CATALOGUE if not each.has_fixed_length), sample(lost_1=67), sample(lost_1=33), False),
     (REAL, sample(healthy_fenced=[1]), sample(), True),
     (REAL, sample(elections=2, errors=["x"]), sample(elections=1), False),
     (HARMLESS, sample(elections=1), sample(), True),
