@@ -86,7 +86,7 @@ OTHER_LIMITS = {
     "controller.quorum.append.linger.ms":
         ("no delay of the commit", "A change that a broker has forwarded [waits for that broker](../internals/differences.md#brokers), so that its "
          "client can read the result there. This setting limits the wait after the commit, and up to 5 s also the one before it. "
-         "With 0, a client that reads at once often gets the old state."),
+         "With 0, a client that reads at once often gets the old state. It also spaces the ends of a reassignment's moves."),
     "early.start.listeners":
         ("all listeners open at once", "Until the ACLs are loaded, the authorizer admits only `super.users`. With an authorizer, a list that "
          "leaves out a listener delays just the log line `Kafka Server started` until then."),
