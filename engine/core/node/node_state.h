@@ -20,6 +20,7 @@
 #include "engine/core/control/configs/loggers.h"
 #include "engine/core/control/configs/switches.h"
 #include "engine/core/control/configs/topic_rules.h"
+#include "engine/core/control/partitions/leader_and_isr.h"
 #include "engine/core/control/request/mutation_quota.h"
 #include "engine/core/control/security/delegation_tokens.h"
 #include "engine/core/control/topics/topic_defaults.h"
@@ -142,6 +143,7 @@ struct ActiveBrokers {
 struct HandOver {
   static constexpr std::int64_t pause_ms = 1000;
 
+  LeaderScan scan{Election::hand_over};
   MonoTime pause_end{INT64_MIN};  // no scan begins before this time
   Offset known_end = no_offset;   // the records below it need no scan that is not planned yet
 
@@ -208,7 +210,8 @@ struct NodeState {
 
   JobQueue jobs;
   Timers timers;
-  std::map<Job, std::uint32_t> scan_slots;  // where each scan of the partitions continues (periodic_work.h)
+  std::uint32_t unclean_election_slot = 0;  // where the periodic scan for unclean elections continues
+  LeaderScan preferred_leaders{Election::preferred};
   HandOver hand_over;
   std::string denied;                           // the first denied permission of the present request; empty: none
   MonoTime next_denial_log{INT64_MIN};          // no denial of a client is logged before this time

@@ -31,24 +31,22 @@ std::int64_t imbalance_check_ms(const NodeConfig& config) {
   return config.auto_leader_rebalance_enable ? config.leader_imbalance_check_interval_s * 1000 : 0;
 }
 
-// Lets `elect` look at the next partitions. Returns true after the last one. Kafka's automatic election puts 1,000
-// partitions into a batch. Other jobs may not make this one smaller, because clients would see more changes of leaders.
-template <class Elect>
-bool scan(NodeState& node, Job job, WalkBudget& budget, const Time& now, Effects& out, Elect elect) {
+// Returns true at the end of the scan. Other jobs must not make its batches smaller, so it takes a whole step.
+bool advance(LeaderScan& scan, NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   budget.take_all();
-  std::optional<std::uint32_t> next;
+  bool is_done = false;
   append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
     PartitionChanges changes(context, records);
-    next = elect(node.scan_slots[job], node.config.partitions_per_scan, changes);
+    is_done = scan.advance(node.config.partitions_per_scan, changes);
   });
-  node.scan_slots[job] = next.value_or(0);
-  return !next;
+  return is_done;
 }
 
 }  // namespace
 
 void start_periodic_work(NodeState& node, const Time& now) {
-  node.scan_slots.clear();
+  node.unclean_election_slot = 0;
+  node.preferred_leaders = LeaderScan(Election::preferred);
   node.hand_over = {};
   set_after(node.timers, Timer::no_op, now, node.config.max_idle_interval_ms);
   set_after(node.timers, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
@@ -87,19 +85,25 @@ void write_no_op(NodeState& node, WalkBudget& budget, const Time& now, Effects& 
 }
 
 void scan_for_unclean_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
-  if (!scan(node, Job::unclean_elections, budget, now, out, elect_unclean_leaders)) return;
+  std::optional<std::uint32_t> next;
+  append_records_without_request(node, now, out, [&](const HandlerContext& context, RecordList& records) {
+    PartitionChanges changes(context, records);
+    next = elect_unclean_leaders(node.unclean_election_slot, budget.take_all(), changes);
+  });
+  node.unclean_election_slot = next.value_or(0);
+  if (next) return;
   finish_period(node, Job::unclean_elections, Timer::unclean_election, now, node.config.unclean_election_interval_ms);
 }
 
 void scan_for_preferred_elections(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
-  if (!scan(node, Job::preferred_elections, budget, now, out, elect_preferred_leaders)) return;
+  if (!advance(node.preferred_leaders, node, budget, now, out)) return;
   finish_period(node, Job::preferred_elections, Timer::preferred_election, now, imbalance_check_ms(node.config));
 }
 
 void scan_for_demoted_leaders(NodeState& node, WalkBudget& budget, const Time& now, Effects& out) {
   // A successor that finds this controller writes no record, so only another scan can notice it.
   if (awaited_brokers_for_elections(node) != nullptr) node.hand_over.known_end = no_offset;
-  if (!scan(node, Job::hand_over, budget, now, out, replace_demoted_leaders)) return;
+  if (!advance(node.hand_over.scan, node, budget, now, out)) return;
   node.jobs.due.set(Job::hand_over, false);
   node.hand_over.pause_end = now.mono + ms_to_ns(HandOver::pause_ms);
 }

@@ -160,23 +160,33 @@ bool elect_preferred_leader(const Partition& partition, PartitionChanges& change
          (!was_stopping || changes.now(partition).has_preferred_leader());
 }
 
-std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes) {
-  return visit_slice({changes.topics().imbalanced()}, from, max_partitions, changes,
-                     [&](const Partition& partition) { elect_leader(partition, Election::preferred, changes); });
+bool LeaderScan::can_move(const Partition& partition, const PartitionChanges& changes) const {
+  const Eligibility eligibility(changes.context());
+  return std::ranges::any_of(partition.isr(), [&](NodeId node) {
+    return (election_ == Election::hand_over || node == partition.replicas().front()) && !changes.demoted().has(node) &&
+           eligibility.may_lead(partition, node) && !eligibility.is_awaited(node);
+  });
 }
 
-std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes) {
-  std::vector<PartitionRange> led;
-  for (const NodeId broker : changes.demoted().all()) led.push_back(changes.topics().led_by(broker));
-  const Eligibility eligibility(changes.context());
-  return visit_slice(led, from, max_partitions, changes, [&](const Partition& partition) {
-    const bool has_successor = std::ranges::any_of(changes.now(partition).isr(), [&](NodeId node) {
-      return !changes.demoted().has(node) && eligibility.may_lead(partition, node) && !eligibility.is_awaited(node);
+bool LeaderScan::advance(std::size_t max_partitions, PartitionChanges& changes) {
+  const Topics& topics = changes.topics();
+  if (next_slot_) {
+    std::vector<PartitionRange> ranges;
+    if (election_ == Election::preferred) ranges.push_back(topics.imbalanced());
+    else
+      for (const NodeId broker : changes.demoted().all()) ranges.push_back(topics.led_by(broker));
+    next_slot_ = visit_slice(ranges, *next_slot_, max_partitions, changes, [&](const Partition& partition) {
+      if (can_move(partition, changes)) found_.emplace_back(topics.topic_of(partition).id, partition.index);
     });
-    if (has_successor) elect_leader(partition, Election::hand_over, changes);
-  });
+  }
+  if (next_slot_ && found_.size() < max_partitions) return false;
+  for (; max_partitions > 0 && !found_.empty(); --max_partitions, found_.pop_front()) {
+    const Partition* partition = topics.partition(found_.front().first, found_.front().second);
+    if (partition != nullptr && can_move(*partition, changes)) elect_leader(*partition, election_, changes);
+  }
+  if (next_slot_ || !found_.empty()) return false;
+  next_slot_ = 0;
+  return true;
 }
 
 }  // namespace hayward::core

@@ -4,8 +4,10 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <span>
+#include <utility>
 
 #include "engine/core/control/partitions/partition_changes.h"
 
@@ -50,12 +52,23 @@ void update_leader_and_isr(const Partition& partition, const ChangedBrokers& bro
 // like generate_leader_and_isr_updates.
 std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size_t max_partitions,
                                                    PartitionChanges& changes);
-// The same for partitions that their preferred replica does not lead, although it could.
-std::optional<std::uint32_t> elect_preferred_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes);
-// The same for partitions that a demoted broker leads, if another replica can take over and would learn of that.
-std::optional<std::uint32_t> replace_demoted_leaders(std::uint32_t from, std::size_t max_partitions,
-                                                     PartitionChanges& changes);
+
+// Gives partitions to their preferred replicas, or takes them from demoted brokers, if the new leader would learn of
+// that. Consumers can stall if leaders change again and again, so as in Kafka, a batch is written only when it is full.
+class LeaderScan {
+ public:
+  // `election` is `preferred` or `hand_over`.
+  explicit LeaderScan(Election election) : election_(election) {}
+  // Looks at no more than `max_partitions`, and changes no more. Returns true at the end; the next call begins anew.
+  bool advance(std::size_t max_partitions, PartitionChanges& changes);
+
+ private:
+  bool can_move(const Partition& partition, const PartitionChanges& changes) const;
+
+  Election election_;
+  std::optional<std::uint32_t> next_slot_ = 0;
+  std::deque<std::pair<TopicId, PartitionIndex>> found_;
+};
 
 // Returns false if nothing changes.
 bool elect_leader(const Partition& partition, Election election, PartitionChanges& changes);

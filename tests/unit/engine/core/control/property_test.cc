@@ -141,7 +141,7 @@ class RandomOperator {
   void elect() {
     const auto both = [](const HandlerContext& c, RecordList& r) {
       PartitionChanges changes(c, r);
-      return elect_preferred_leaders(0, SIZE_MAX, changes);
+      return LeaderScan(Election::preferred).advance(SIZE_MAX, changes);
     };
     cluster_.run(both);
     cluster_.run(both);

@@ -55,6 +55,15 @@ TEST_F(ReturnOfLeaders, HasBatchesAsLargeAsKafkas) {
   EXPECT_EQ(changes_per_batch(before), (std::vector<std::size_t>{1000, 200}));
 }
 
+TEST_F(ReturnOfLeaders, ReplicasThatAreBehindDoNotSplitABatch) {
+  machine.config.partitions_per_scan = 100;
+  lose_and_return(2400);
+  for (std::int32_t index = 0; index < 2400; index += 20) catch_up(index, index + 1);
+  const std::size_t before = machine.disk.batches.size();
+  EXPECT_EQ(led_after_s(period_s), 120u);
+  EXPECT_EQ(changes_per_batch(before), (std::vector<std::size_t>{100, 20}));
+}
+
 TEST_F(ReturnOfLeaders, AReplicaThatStaysBehindDelaysOnlyItsOwnPartition) {
   lose_and_return(6);
   catch_up(0, 4);

@@ -289,7 +289,7 @@ TEST(PeriodicElections, PreferredLeadersAreElectedWhenTheyAreInSync) {
   TestCluster cluster;
   cluster.add_topic("a", {.replicas = {1, 2}, .isr = {2, 1}});
   cluster.add_topic("b", {.replicas = {1, 2}, .isr = {2}});
-  change(cluster, [](PartitionChanges& changes) { elect_preferred_leaders(0, SIZE_MAX, changes); });
+  change(cluster, [](PartitionChanges& changes) { LeaderScan(Election::preferred).advance(SIZE_MAX, changes); });
   EXPECT_EQ(cluster.lines, (Lines{"Change a-0 leader 1"}));
 }
 

@@ -129,10 +129,10 @@ class DemoteMark : public ::testing::Test {
   std::int32_t leader_of(std::string_view topic, std::int32_t index = 0) const {
     return cluster.partition(topic, index).leader.value;
   }
-  void run_scan(decltype(&elect_preferred_leaders) scan) {
+  void run_scan(Election election) {
     cluster.run([&](const HandlerContext& context, RecordList& records) {
       PartitionChanges changes(context, records);
-      return scan(0, SIZE_MAX, changes);
+      return LeaderScan(election).advance(SIZE_MAX, changes);
     });
   }
   auto request_election(std::int8_t type) {
@@ -155,18 +155,18 @@ TEST_F(DemoteMark, OnlyAnActiveReplicaInSyncThatIsNotDemotedTakesOver) {
   cluster.set_config(4, "", "unclean.leader.election.enable", "true");
   cluster.add_topic("moves", {.replicas = {1, 2, 3, 4, 5}, .isr = {1, 2, 4, 5}});
   cluster.add_topic("stays", {.replicas = {1, 2, 3, 4}, .isr = {2, 1, 4}});
-  run_scan(replace_demoted_leaders);
+  run_scan(Election::hand_over);
   EXPECT_EQ(cluster.state("moves"), "leader 5 epoch 1/1 isr [1 2 4 5]");
   EXPECT_EQ(ids(cluster.partition("moves").replicas()), (Ids{1, 2, 3, 4, 5}));
-  run_scan(elect_preferred_leaders);
-  run_scan(replace_demoted_leaders);
+  run_scan(Election::preferred);
+  run_scan(Election::hand_over);
   EXPECT_EQ(cluster.state("stays"), "leader 2 epoch 0/0 isr [2 1 4]");
 }
 
 TEST_F(DemoteMark, AHandOverObeysTheSettingThatSpreadsLeaders) {
   cluster.config.spread_leaders = true;
   for (const char* name : {"a", "b"}) cluster.add_topic(name, {.replicas = {1, 2, 3}, .isr = {1, 2, 3}});
-  run_scan(replace_demoted_leaders);
+  run_scan(Election::hand_over);
   EXPECT_EQ((Ids{leader_of("a"), leader_of("b")}), (Ids{2, 3}));
 }
 
@@ -199,7 +199,7 @@ TEST_F(DemoteMark, AnUncleanElectionPrefersAnotherReplica) {
 
 TEST_F(DemoteMark, PreferredElectionsGiveNothingBack) {
   cluster.add_topic("t", {.replicas = {1, 2}, .isr = {1, 2}, .leader = 2});
-  run_scan(elect_preferred_leaders);
+  run_scan(Election::preferred);
   const auto result = request_election(0);
   EXPECT_EQ(result.error_code, ErrorCode::preferred_leader_not_available);
   EXPECT_EQ(result.error_message, "The preferred leader is demoted.");
