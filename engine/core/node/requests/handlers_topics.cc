@@ -34,11 +34,12 @@ using namespace messages;
 
 // Brokers end the moves of a reassignment as fast as they are answered. But each broker takes its own time to apply
 // such a change, so during a quick series, they name different leaders, and consumers of librdkafka 2.3 can stall.
-// So these requests take turns at regular times, for which they wait as long as for Java's linger on average.
+// So these requests take turns at regular times. With twice the linger, they make about as few batches as under Java.
+// Other ISRs of the same request wait too, and so does a controller that stops, so a long linger has no such effect.
 MonoTime turn_of_moves(const HandlerCall& call, const AlterPartitionRequest& request) {
   const Topics& topics = call.node.image.topics();
   const MonoTime arrival = call.context.arrival;
-  const std::int64_t period_ns = 2 * ms_to_ns(call.node.config.linger_ms);
+  const std::int64_t period_ns = 2 * ms_to_ns(std::min(call.node.config.linger_ms, 25));
   if (period_ns == 0 || topics.reassigning().empty()) return arrival;
   std::size_t left = call.node.config.partitions_per_scan;
   for (const auto& topic : request.topics) {

@@ -140,7 +140,7 @@ TEST_F(LeaderMoves, AStoppingFollowerDoesNotFreezeItsIsrs) {
 }
 
 TEST_F(LeaderMoves, TheMovesOfAReassignmentEndAtRegularTimesAndOtherIsrsChangeAtOnce) {
-  machine.config.linger_ms = 25;
+  machine.config.linger_ms = 6000;  // no more than the default counts
   start(1);
   create_topic("moving", 3, {1});
   AlterPartitionReassignmentsRequest moves;
