@@ -24,6 +24,7 @@ class Administrator:
                        **{copy_topic(name): LEDGER_PARTITIONS for name in site.plan.applications}}
         self.new_topics, self.reassignments = [], 0
         self.targets, self.moved_away = {}, set()  # for partition 0: topic -> replicas, and (broker id, topic)
+        self.unconfirmed = set()  # (topic, *replicas); a broker can still forward these, also after a later move
         self.lock, self.ended = threading.Lock(), threading.Event()
         self.create_first_topics()
         self.thread = threading.Thread(target=self.work, daemon=True)
@@ -69,6 +70,7 @@ class Administrator:
         answer = self.ask(wire.reassign(topic, replicas))
         is_accepted = answer is not None and wire.reassigned(answer) == wire.NONE
         self.targets |= {topic: replicas} if is_accepted else {}
+        self.unconfirmed |= set() if is_accepted else {(topic, *replicas)}
         self.reassignments += is_accepted
         return is_accepted
 
@@ -102,7 +104,8 @@ class Administrator:
     def is_settled(self, partitions):
         return (all((topic, 0) in partitions for topic in (*self.topics, BURSTS, *self.new_topics))
                 and all(len(each.replicas) == REPLICAS for each in partitions.values())
-                and all(partitions[topic, 0].replicas == replicas for topic, replicas in self.targets.items()))
+                and all(partitions[topic, 0].replicas == replicas or (topic, *partitions[topic, 0].replicas) in self.unconfirmed
+                        for topic, replicas in self.targets.items()))
 
     @contextlib.contextmanager
     def pause(self):
