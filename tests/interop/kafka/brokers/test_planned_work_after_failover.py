@@ -41,5 +41,6 @@ def test_planned_work_does_not_wait_for_heartbeats(cluster, jvm):
     assert wire.ask(quorum.leader().port, wire.elect_preferred(elected, range(PARTITIONS)), 60)
     assert new_leaders(trio, elected, since) == {3: PARTITIONS}
     fail_over(quorum)
+    quorum.wait_caught_up(2, 3)
     trio.stop(1)
     assert new_leaders(trio, inherited, since) == {2: PARTITIONS // 2, 3: PARTITIONS // 2}
