@@ -7,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "engine/core/effect.h"
 #include "engine/core/image/cluster.h"
+#include "schemas/runtime/assert.h"
 
 namespace hayward::core {
 namespace {

@@ -33,7 +33,7 @@ struct ObservedCounts {
   std::int64_t saved_ns = 0;   // from the others until the end of their leases
 };
 
-class BrokerLives {
+class BrokerLives final : public AwaitedBrokers {
  public:
   // Grants a new lease to every unfenced broker when this node becomes the active controller. Fenced brokers get no
   // lease (invariant L3). For `unknown_for_ns` see ResetLeases.
@@ -49,6 +49,8 @@ class BrokerLives {
   BrokerLife* find(NodeId broker);
   BrokerLife* find(BrokerIncarnation broker);
   bool any_is_late() const { return late_ > 0; }
+  bool is_awaited(NodeId broker) const override { return of(broker).stage == Stage::late || is_overdue(broker); }
+  bool is_overdue(NodeId broker) const override { return of(broker).stage == Stage::overdue; }
   // Whether this incarnation has a session, and has sent a heartbeat since this node became active and since another
   // process last tried to replace it.
   bool is_known_to_run(BrokerIncarnation broker) const;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "engine/core/control/brokers/broker_lives.h"
 #include "engine/core/image/emptied_replicas.h"
 #include "engine/core/image/image.h"
 
@@ -52,12 +51,6 @@ DirectoryId Eligibility::reported_directory(DirectoryId stored, NodeId broker) c
 
 bool Eligibility::is_emptied(DirectoryId stored, NodeId broker) const {
   return core::is_emptied(context_->image.cluster().broker(broker), stored);
-}
-
-// The callers inline all that they call, but come here only shortly after a failover.
-[[gnu::noinline]] bool Eligibility::is_late(NodeId broker, bool must_be_overdue) const {
-  const Stage stage = context_->awaited_brokers->of(broker).stage;
-  return stage == Stage::overdue || (stage == Stage::late && !must_be_overdue);
 }
 
 DirectoryId Eligibility::default_dir(NodeId broker) const {

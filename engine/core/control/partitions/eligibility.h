@@ -50,18 +50,19 @@ class Eligibility {
   // See image/emptied_replicas.h for both.
   DirectoryId reported_directory(DirectoryId stored, NodeId broker) const;
   bool is_emptied(DirectoryId stored, NodeId broker) const;
-  // After a failover, whether the broker may not learn of a change, and whether Java's controller would have fenced it
-  // by now (control/brokers/broker_life.h, invariant L15).
-  bool is_awaited(NodeId broker) const { return context_->awaited_brokers != nullptr && is_late(broker, false); }
-  bool is_overdue(NodeId broker) const { return context_->awaited_brokers != nullptr && is_late(broker, true); }
+  // See AwaitedBrokers for both.
+  bool is_awaited(NodeId broker) const {
+    return context_->awaited_brokers != nullptr && context_->awaited_brokers->is_awaited(broker);
+  }
+  bool is_overdue(NodeId broker) const {
+    return context_->awaited_brokers != nullptr && context_->awaited_brokers->is_overdue(broker);
+  }
   // The directory id of a new replica on `broker`. It is MIGRATING if the metadata version has no directory assignment.
   DirectoryId default_dir(NodeId broker) const;
 
   const ChangedBrokers& changed_brokers() const { return changed_; }
 
  private:
-  bool is_late(NodeId broker, bool must_be_overdue) const;
-
   const HandlerContext* context_;
   ChangedBrokers changed_;
 };

@@ -21,7 +21,6 @@
 namespace hayward::core {
 
 class Authorizer;     // engine/core/authorizer/authorizer.h
-class BrokerLives;    // engine/core/control/brokers/broker_lives.h
 class Image;          // engine/core/image/image.h
 class MutationQuota;  // engine/core/control/request/mutation_quota.h
 class RecordList;     // engine/core/image/record_list.h
@@ -53,6 +52,14 @@ struct LostDirectory {
   friend constexpr auto operator<=>(const LostDirectory&, const LostDirectory&) = default;
 };
 
+// What elections must know about brokers after a failover (control/brokers/broker_life.h, invariant L15).
+class AwaitedBrokers {
+ public:
+  virtual ~AwaitedBrokers() = default;
+  virtual bool is_awaited(NodeId broker) const = 0;  // it may not learn of a change
+  virtual bool is_overdue(NodeId broker) const = 0;  // Java's controller would have fenced it by now
+};
+
 struct TopicDefaults;
 class TopicRules;
 
@@ -75,9 +82,9 @@ struct HandlerContext {
   MutationQuota* mutation_quota = nullptr;
   // Gets a text for the log if the client lacks a permission (see control/request/access.h); nullptr: no log.
   std::string* denied = nullptr;
-  TopicDefaults* topic_defaults = nullptr;       // nullptr: they are not kept between requests
-  TopicRules* topic_rules = nullptr;             // nullptr: their patterns are compiled for each request
-  const BrokerLives* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
+  TopicDefaults* topic_defaults = nullptr;          // nullptr: they are not kept between requests
+  TopicRules* topic_rules = nullptr;                // nullptr: their patterns are compiled for each request
+  const AwaitedBrokers* awaited_brokers = nullptr;  // nullptr: no broker is awaited longer than by Java's controller
   // Brokers have copied the logs of these directories to new ones. In ascending order.
   std::span<const LostDirectory> copied_directories{};
 };

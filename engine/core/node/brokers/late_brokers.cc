@@ -26,7 +26,7 @@ bool may_have_missed_change(const NodeState& node, NodeId id) {
 
 }  // namespace
 
-const BrokerLives* awaited_brokers_for_elections(const NodeState& node) {
+const AwaitedBrokers* awaited_brokers_for_elections(const NodeState& node) {
   const BrokerLives& lives = node.brokers.lives;
   return lives.any_is_late() && (node.has_fetched || node.brokers.watch.has_watch_connections()) ? &lives : nullptr;
 }

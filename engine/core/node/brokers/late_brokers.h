@@ -7,7 +7,7 @@
 namespace hayward::core {
 
 // Returns nullptr if no broker is late, or if this node knows no more about the brokers than Java's controller.
-const BrokerLives* awaited_brokers_for_elections(const NodeState& node);
+const AwaitedBrokers* awaited_brokers_for_elections(const NodeState& node);
 
 // Call this after each event. Asks for the probes that are due, and returns when to call it again.
 MonoTime poll_probes(NodeState& node, MonoTime now, Effects& out);
