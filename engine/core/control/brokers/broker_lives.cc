@@ -158,13 +158,14 @@ void BrokerLives::forget(NodeId broker, Effects& out) {
 
 std::vector<BrokerIncarnation> BrokerLives::expire(const LeasesExpired& expired,
                                                    const std::function<Expiry(NodeId)>& expiry_of, Effects& out) {
+  if (expired.controller_epoch != controller_epoch_) return {};
   std::vector<BrokerIncarnation> fenced;
   std::vector<NodeId> newly_overdue, given_up;
   std::string first_reason;
   Expiry expiry;
   for (const BrokerIncarnation& broker : expired.brokers) {
     BrokerLife* life = find(broker);
-    if (life == nullptr || expired.controller_epoch != controller_epoch_) continue;
+    if (life == nullptr) continue;
     expiry = expiry_of(broker.id);
     const LeaseVerdict verdict = judge_expiry(*life, expiry);
     if (verdict.action == LeaseVerdict::Action::extend) {
@@ -174,8 +175,10 @@ std::vector<BrokerIncarnation> BrokerLives::expire(const LeasesExpired& expired,
       continue;
     }
     if (verdict.action == LeaseVerdict::Action::fence) fenced.push_back(broker);
-    if (life->is_late() && given_up.empty()) first_reason = name_of(broker.id) + " " + verdict.reason;
-    if (life->is_late()) given_up.push_back(broker.id);
+    if (life->is_late()) {
+      if (given_up.empty()) first_reason = name_of(broker.id) + " " + verdict.reason;
+      given_up.push_back(broker.id);
+    }
     if (is_observed(*life)) {
       const std::int64_t saved_ns = expiry.now - life->crash->at;
       observed_.at(std::to_underlying(life->crash->kind)).saved_ns += saved_ns;

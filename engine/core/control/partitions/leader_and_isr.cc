@@ -153,7 +153,6 @@ std::optional<std::uint32_t> elect_unclean_leaders(std::uint32_t from, std::size
 }
 
 bool elect_preferred_leader(const Partition& partition, PartitionChanges& changes) {
-  if (changes.now(partition).has_preferred_leader()) return true;
   // Any election replaces a stopping leader, also if the preferred replica cannot lead.
   const bool was_stopping = Eligibility(changes.context()).is_stopping(changes.now(partition).leader);
   return elect_leader(partition, Election::requested, changes) &&

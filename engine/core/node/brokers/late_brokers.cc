@@ -69,13 +69,14 @@ void note_fetch_of_late_broker(NodeState& node, NodeId replica) {
 }
 
 Expiry expiry_of(const NodeState& node, NodeId broker, const LeasesExpired& expired, MonoTime now) {
+  const bool is_late = node.brokers.lives.of(broker).is_late();
   const std::int64_t session_ns = ms_to_ns(node.config.broker_session_timeout_ms);
   return {.now = now,
           .activated_at = node.brokers.lives.activated_at(),
           .session_ns = session_ns,
           .session_began = std::min(expired.session_began, now + -session_ns),
-          .fetched_at = last_fetch_of_broker(node, broker),
-          .may_have_missed_change = may_have_missed_change(node, broker)};
+          .fetched_at = is_late ? last_fetch_of_broker(node, broker) : no_sign,
+          .may_have_missed_change = is_late && may_have_missed_change(node, broker)};
 }
 
 }  // namespace hayward::core
