@@ -55,27 +55,26 @@ int run_hayward(const std::vector<std::string>& given) {
   app.footer(footer);
   app.set_version_flag("--version", HAYWARD_VERSION);
   app.require_subcommand(1);
-  Command chosen;
-  add_status(app, chosen);
-  add_quorum(app, chosen);
-  add_explain(app, chosen);
-  add_history(app, chosen);
-  add_replicas(app, chosen);
-  add_check(app, chosen);
-  add_format(app, chosen);
-  add_run(app, chosen);
-  add_container(app, chosen);
-  add_backup(app, chosen);
-  add_recover(app, chosen);
-  add_list_replicas(app, chosen);
-  add_pack(app, chosen);
-  add_pause(app, chosen);
-  add_inspect(app, chosen);
-  add_info(app, chosen);
-  add_load(app, chosen);
-  add_random_uuid(app, chosen);
-  add_version(app, chosen);
-  add_help(app, chosen);
+  add_status(app);
+  add_quorum(app);
+  add_explain(app);
+  add_history(app);
+  add_replicas(app);
+  add_check(app);
+  add_format(app);
+  add_run(app);
+  add_container(app);
+  add_backup(app);
+  add_recover(app);
+  add_list_replicas(app);
+  add_pack(app);
+  add_pause(app);
+  add_inspect(app);
+  add_info(app);
+  add_load(app);
+  add_random_uuid(app);
+  add_version(app);
+  add_help(app);
   read_numbers_as_decimal(app);
   app.footer(std::string(about_addresses) + footer);  // only now, because a new command inherits the footer
   if (given.empty()) {
@@ -90,10 +89,12 @@ int run_hayward(const std::vector<std::string>& given) {
     std::vector<std::string> arguments = read_arguments(app, given);
     std::ranges::reverse(arguments);  // CLI11 expects the last argument first
     app.parse(std::move(arguments));
+  } catch (const CLI::RuntimeError& failed) {  // see on_run()
+    return failed.get_exit_code();
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? exit_ok : exit_usage;
   }
-  return chosen();
+  return exit_ok;
 }
 
 // As in Kafka, every error has exit code 1.
@@ -104,7 +105,8 @@ int run_as_java(const std::string& called, const std::vector<std::string>& argum
   launcher::find_files_for_archive();
   hayward::key_store::fips_mode();
   if (command->is_server) launcher::keep_metrics_port(command->settings);
-  const int code = command->is_server ? run(command->settings, false) : run_hayward(command->arguments);
+  const int code = run_until_stop(
+      [&] { return command->is_server ? run(command->settings, false) : run_hayward(command->arguments); });
   return code == exit_ok ? exit_ok : exit_failed;
 }
 
@@ -122,8 +124,10 @@ int main(int argc, char** argv) {
   if (called == "java" || called.ends_with("/java"))
     end_process(run_as_java(called, launcher::keep_piped_settings(arguments)));
   launcher::find_files_for_archive();
-  if (arguments.size() == 2 && arguments[0] == jvm_child_flag) end_process(run_as_jvm_child(arguments[1]));
-  if (arguments.size() == 2 && arguments[0] == before_java_flag) end_process(check_before_java(arguments[1]));
+  if (arguments.size() == 2 && arguments[0] == jvm_child_flag)
+    end_process(run_until_stop([&] { return run_as_jvm_child(arguments[1]); }));
+  if (arguments.size() == 2 && arguments[0] == before_java_flag)
+    end_process(run_until_stop([&] { return check_before_java(arguments[1]); }));
   hayward::key_store::fips_mode();
   const auto exit_code = run_as_kafka_command(called, arguments, run_hayward);
   end_process(exit_code ? *exit_code : run_hayward(arguments));

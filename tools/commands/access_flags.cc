@@ -7,6 +7,8 @@
 #include <tuple>
 #include <utility>
 
+#include "tools/lib/base/stop.h"
+
 namespace hayward::tools {
 namespace {
 
@@ -31,29 +33,25 @@ void add_access_flags(CLI::App& command, AccessFlags& flags) {
       fmt::format("{};\ndefault: ${}", command_config_help, command_config_variable));
 }
 
-std::expected<void, std::string> resolve_access(const AccessFlags& flags, ControllerAccess& access,
-                                                const NodeKind& nodes) {
+void resolve_access(const AccessFlags& flags, ControllerAccess& access, const NodeKind& nodes) {
   std::tie(access.servers, access.servers_source) =
       flag_or_variable(flags.controller, nodes.variable, nodes.default_address);
   // An empty flag is usually a mistake in a script, so it must not lead to some other cluster.
-  if (access.addresses().empty()) {
-    return std::unexpected(fmt::format("{}: expected host:port[,host:port...], found nothing",
-                                       flags.controller ? nodes.flag : nodes.variable));
-  }
+  if (access.addresses().empty())
+    throw Stop(exit_usage, "{}: expected host:port[,host:port...], found nothing",
+               flags.controller ? nodes.flag : nodes.variable);
   std::tie(access.command_config, access.command_config_source) =
       flag_or_variable(flags.command_config, command_config_variable, "");
-  auto security =
-      load_client_security(access.command_config, flags.command_config ? "--command-config" : command_config_variable);
-  if (!security) return std::unexpected(security.error());
-  access.security = std::move(*security);
+  const char* source = flags.command_config ? "--command-config" : command_config_variable;
+  access.security = or_stop(load_client_security(access.command_config, source), exit_usage);
   // The default address may belong to another cluster than the one that the file names.
   const bool names_cluster = !access.security.controllers.empty() || !access.security.brokers.empty();
-  if (access.servers_source != ValueSource::built_in || !names_cluster) return {};
+  if (access.servers_source != ValueSource::built_in || !names_cluster) return;
   access.servers = access.security.*nodes.in_file;
   access.servers_source = ValueSource::command_config;
-  if (!access.addresses().empty()) return {};
-  return std::unexpected(fmt::format("{} names a cluster, but not the nodes that this command needs; add {} HOST:PORT",
-                                     access.command_config, nodes.flag));
+  if (!access.addresses().empty()) return;
+  throw Stop(exit_usage, "{} names a cluster, but not the nodes that this command needs; add {} HOST:PORT",
+             access.command_config, nodes.flag);
 }
 
 }  // namespace hayward::tools

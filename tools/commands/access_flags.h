@@ -3,7 +3,6 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <expected>
 #include <optional>
 #include <string>
 
@@ -26,9 +25,7 @@ inline constexpr NodeKind controller_nodes{"--controller", controller_variable, 
 // `flags` must live as long as `command`.
 void add_access_flags(CLI::App& command, AccessFlags& flags);
 
-// Sets all of `access` but its timeout, and reads the file with the security settings. After an error, the exit code is
-// exit_usage.
-std::expected<void, std::string> resolve_access(const AccessFlags& flags, ControllerAccess& access,
-                                                const NodeKind& nodes = controller_nodes);
+// Sets all of `access` but its timeout, and reads the file with the security settings. Throws Stop.
+void resolve_access(const AccessFlags& flags, ControllerAccess& access, const NodeKind& nodes = controller_nodes);
 
 }  // namespace hayward::tools

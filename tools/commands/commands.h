@@ -1,5 +1,4 @@
-// The commands of `hayward`. Each function adds one command to the command line. If the user has chosen that command,
-// the function to run is stored in `chosen`.
+// The commands of `hayward`. Each function adds one command to the command line.
 // Owner: tools. Runs on the main thread.
 #pragma once
 
@@ -8,29 +7,30 @@
 
 namespace hayward::tools {
 
-// Returns an ExitCode.
-using Command = std::function<int()>;
+// Names the function that runs if the user chooses `command`. It returns an ExitCode, or throws Stop. If the command
+// has a flag --json, that flag turns the error into JSON as well.
+void on_run(CLI::App& command, std::function<int()> run);
 
-void add_run(CLI::App& app, Command& chosen);
-void add_format(CLI::App& app, Command& chosen);
-void add_check(CLI::App& app, Command& chosen);
-void add_inspect(CLI::App& app, Command& chosen);
-void add_explain(CLI::App& app, Command& chosen);
-void add_history(CLI::App& app, Command& chosen);
-void add_recover(CLI::App& app, Command& chosen);
-void add_backup(CLI::App& app, Command& chosen);
-void add_list_replicas(CLI::App& app, Command& chosen);
-void add_pack(CLI::App& app, Command& chosen);
-void add_pause(CLI::App& app, Command& chosen);
-void add_load(CLI::App& app, Command& chosen);
-void add_quorum(CLI::App& app, Command& chosen);
-void add_refill(CLI::App& quorum, Command& chosen);
-void add_replicas(CLI::App& app, Command& chosen);
-void add_status(CLI::App& app, Command& chosen);
-void add_info(CLI::App& app, Command& chosen);
-void add_container(CLI::App& app, Command& chosen);
-void add_random_uuid(CLI::App& app, Command& chosen);
-void add_help(CLI::App& app, Command& chosen);
-void add_version(CLI::App& app, Command& chosen);
+void add_run(CLI::App& app);
+void add_format(CLI::App& app);
+void add_check(CLI::App& app);
+void add_inspect(CLI::App& app);
+void add_explain(CLI::App& app);
+void add_history(CLI::App& app);
+void add_recover(CLI::App& app);
+void add_backup(CLI::App& app);
+void add_list_replicas(CLI::App& app);
+void add_pack(CLI::App& app);
+void add_pause(CLI::App& app);
+void add_load(CLI::App& app);
+void add_quorum(CLI::App& app);
+void add_refill(CLI::App& quorum);
+void add_replicas(CLI::App& app);
+void add_status(CLI::App& app);
+void add_info(CLI::App& app);
+void add_container(CLI::App& app);
+void add_random_uuid(CLI::App& app);
+void add_help(CLI::App& app);
+void add_version(CLI::App& app);
 
 }  // namespace hayward::tools

@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdlib>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include "net/inbound/listener.h"
@@ -17,16 +16,13 @@
 #include "tools/commands/container_directory.h"
 #include "tools/commands/format/format_command.h"
 #include "tools/commands/steps.h"
+#include "tools/lib/base/wait.h"
 #include "tools/server/config/environment.h"
 #include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/launcher/metrics_port.h"
 #include "tools/server/monitor/http_settings.h"
-#include "tools/server/process/descriptor_limit.h"
-#include "tools/server/process/exit_code.h"
 #include "tools/server/process/read_file.h"
-#include "tools/server/process/report_error.h"
 #include "tools/server/run/directories.h"
-#include "tools/server/run/server.h"
 
 namespace hayward::tools {
 namespace {
@@ -72,70 +68,60 @@ std::expected<Properties, config::Faults> read_settings() {
   return std::move(*parsed);
 }
 
-// Beside a running controller, the start must fail before it formats a directory. Returns "" if all ports are free.
-std::string find_listener_in_use(const config::ServerConfig& settings) {
+// Beside a running controller, the start must fail before it formats a directory.
+void check_ports_are_free(const config::ServerConfig& settings) {
   std::vector<net::ListenerSpec> wanted;
   for (const auto& listener : settings.net.listeners) wanted.push_back({listener.name, listener.host, listener.port});
   if (const auto http = read_http_settings(settings.node.static_configs).value_or(std::nullopt))
     wanted.push_back({"hayward.http.listener", http->host, http->port});
   // The kernel needs some time to close the listener of a killed process.
-  for (int tries_left = 20;; --tries_left) {
+  for (Wait wait(std::chrono::seconds(1), std::chrono::milliseconds(50));;) {
     const auto tried = net::try_listeners(wanted);
     const auto taken = std::ranges::find(tried, EADDRINUSE, &net::TriedListener::error);
-    if (taken == tried.end()) return {};
-    if (tries_left == 0) return taken->description;
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    if (taken == tried.end()) return;
+    if (wait.again()) continue;
+    throw Stop(exit_unavailable,
+               "{}: the port is already in use, so nothing was formatted. `ss -ltnp` names the program that has it",
+               taken->description);
   }
 }
 
 int run_container(FormatOptions first_start, bool accept_data_loss) {
   auto properties = read_settings();
   std::vector<std::string> notes;
-  if (properties) {
-    const auto chosen = choose_container_directory(*properties, notes);
-    if (!chosen) return report_error(exit_refused, chosen.error());
-  }
-  auto settings = check_settings(properties, config::Purpose::serve);
-  if (!settings || !can_run_alone(*settings, accept_data_loss)) return exit_usage;
+  if (properties) or_stop(choose_container_directory(*properties, notes), exit_refused);
+  auto settings = check_settings_to_run(properties, accept_data_loss);
   const char* variable = std::getenv("CLUSTER_ID");
   const bool has_cluster_id = variable != nullptr && *variable != '\0';
   const std::string cluster_id = has_cluster_id ? variable : default_cluster_id;
-  const auto must_format = container_must_format(*settings, cluster_id);
-  if (!must_format) return report_error(exit_refused, must_format.error());
-  if (*must_format) {
-    if (const std::string taken = find_listener_in_use(*settings); !taken.empty())
-      return report_error(
-          exit_unavailable,
-          taken + ": the port is already in use, so nothing was formatted. `ss -ltnp` names the program that has it");
+  if (container_must_format(settings, cluster_id)) {
+    check_ports_are_free(settings);
     first_start.arguments.cluster_id = cluster_id;
     first_start.ignore_formatted = true;
     first_start.may_lower_level = false;
     if (const int code = format(first_start, properties); code != exit_ok) return code;
-    notes.push_back(settings->log.metadata_dir.string() + " has been formatted for a new node. " +
+    notes.push_back(settings.log.metadata_dir.string() + " has been formatted for a new node. " +
                     advice_after_formatting);
   }
-  const auto identity = read_identity(settings->log, settings->node.node_id);
+  const auto identity = read_identity(settings.log, settings.node.node_id);
   if (has_cluster_id && identity && identity->cluster_id != cluster_id)
     notes.push_back("CLUSTER_ID has no effect, because the directory belongs to the cluster " + identity->cluster_id);
-  settings->notes.insert(settings->notes.end(), notes.begin(), notes.end());
-  raise_descriptor_limit();
-  return run_server(*settings, accept_data_loss);
+  settings.notes.insert(settings.notes.end(), notes.begin(), notes.end());
+  return serve(settings, accept_data_loss);
 }
 
 }  // namespace
 
 std::expected<Properties, config::Faults> read_container_settings() { return read_settings(); }
 
-void add_container(CLI::App& app, Command& chosen) {
+void add_container(CLI::App& app) {
   auto* command = app.add_subcommand(
       "container", "Format if necessary, and run, with settings from KAFKA_* variables (for the container image)");
   auto first_start = std::make_shared<FormatOptions>();
   add_format_options(*command, first_start->arguments);
   auto accept_data_loss = std::make_shared<bool>(false);
   add_accept_data_loss(*command, *accept_data_loss);
-  command->callback([&chosen, first_start, accept_data_loss] {
-    chosen = [first_start, accept_data_loss] { return run_container(*first_start, *accept_data_loss); };
-  });
+  on_run(*command, [first_start, accept_data_loss] { return run_container(*first_start, *accept_data_loss); });
 }
 
 }  // namespace hayward::tools

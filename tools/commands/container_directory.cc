@@ -5,6 +5,7 @@
 
 #include "log/formats/meta_properties.h"
 #include "log/io/names.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::tools {
@@ -68,15 +69,14 @@ std::expected<void, std::string> choose_container_directory(Properties& properti
   return {};
 }
 
-std::expected<bool, std::string> container_must_format(const config::ServerConfig& config,
-                                                       const std::string& cluster_id) {
+bool container_must_format(const config::ServerConfig& config, const std::string& cluster_id) {
   if (may_be_formatted(config.log.metadata_dir)) return false;
   for (const fs::path& directory : usual_directories(config.log)) {
     if (!has_metadata_of(directory, config.node.node_id, cluster_id)) continue;
-    return std::unexpected(config.log.metadata_dir.string() + ": expected the metadata of this node, found it in " +
-                           directory.string() +
-                           ". Nothing was formatted. Set KAFKA_METADATA_LOG_DIR to that directory, or "
-                           "move it away if this node must begin without metadata");
+    refuse(
+        "{}: expected the metadata of this node, found it in {}. Nothing was formatted. Set KAFKA_METADATA_LOG_DIR to "
+        "that directory, or move it away if this node must begin without metadata",
+        config.log.metadata_dir.string(), directory.string());
   }
   return true;
 }

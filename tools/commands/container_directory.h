@@ -18,9 +18,7 @@ namespace hayward::tools {
 // it goes before a volume without metadata. The error is one line.
 std::expected<void, std::string> choose_container_directory(Properties& properties, std::vector<std::string>& notes);
 
-// Returns whether the metadata directory must be formatted. Refuses if the metadata of
-// this node is in another directory. The error is one line.
-std::expected<bool, std::string> container_must_format(const config::ServerConfig& config,
-                                                       const std::string& cluster_id);
+// Returns whether the metadata directory must be formatted. Refuses if the metadata of this node is in another one.
+bool container_must_format(const config::ServerConfig& config, const std::string& cluster_id);
 
 }  // namespace hayward::tools

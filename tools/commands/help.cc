@@ -3,9 +3,8 @@
 
 #include "tools/commands/arguments.h"
 #include "tools/commands/commands.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/process/build_name.h"
-#include "tools/server/process/exit_code.h"
-#include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
 namespace {
@@ -16,8 +15,7 @@ int print_help(const CLI::App& app, const std::vector<std::string>& arguments) {
   for (const std::string& argument : arguments) {
     command = find_command(*command, argument);
     if (command == nullptr)
-      return report_error(exit_usage,
-                          "expected a command (`hayward help" + path + "` lists them), found \"" + argument + "\"");
+      throw Stop(exit_usage, "expected a command (`hayward help" + path + "` lists them), found \"" + argument + "\"");
     path += " " + argument;
   }
   // App::help() would print the help of the command that runs, which is this one.
@@ -28,19 +26,17 @@ int print_help(const CLI::App& app, const std::vector<std::string>& arguments) {
 
 }  // namespace
 
-void add_help(CLI::App& app, Command& chosen) {
+void add_help(CLI::App& app) {
   auto* command = app.add_subcommand("help", "Explain a command, for example `hayward help quorum add`");
   auto arguments = std::make_shared<std::vector<std::string>>();
   command->add_option("command", *arguments, "the command to explain; without it, all commands are listed");
-  command->callback([&app, &chosen, arguments] { chosen = [&app, arguments] { return print_help(app, *arguments); }; });
+  on_run(*command, [&app, arguments] { return print_help(app, *arguments); });
 }
 
-void add_version(CLI::App& app, Command& chosen) {
-  app.add_subcommand("version", "Print the version and the commit of this program")->callback([&chosen] {
-    chosen = [] {
-      std::puts(build_name());
-      return exit_ok;
-    };
+void add_version(CLI::App& app) {
+  on_run(*app.add_subcommand("version", "Print the version and the commit of this program"), [] {
+    std::puts(build_name());
+    return exit_ok;
   });
 }
 

@@ -35,10 +35,9 @@ std::string describe(const log::MetaProperties& meta) {
 
 int info(const std::string& config) {
   const auto settings = check_settings(config::load_properties(config, {}), config::Purpose::storage);
-  if (!settings) return exit_usage;
   std::vector<std::string> found, problems;
   std::optional<log::MetaProperties> first;
-  const std::set<std::filesystem::path> directories(settings->log.log_dirs.begin(), settings->log.log_dirs.end());
+  const std::set<std::filesystem::path> directories(settings.log.log_dirs.begin(), settings.log.log_dirs.end());
   for (const std::filesystem::path& directory : directories) {
     std::error_code error;
     if (!std::filesystem::is_directory(directory, error) && error != std::errc::permission_denied) {
@@ -74,12 +73,12 @@ int info(const std::string& config) {
 
 }  // namespace
 
-void add_info(CLI::App& app, Command& chosen) {
+void add_info(CLI::App& app) {
   auto* command =
       app.add_subcommand("info", "Say whether the log directories are formatted, like `kafka-storage info`");
   auto config = std::make_shared<std::string>();
   command->add_option("-c,--config", *config, "the controller's server.properties")->required();
-  command->callback([&chosen, config] { chosen = [config] { return info(*config); }; });
+  on_run(*command, [config] { return info(*config); });
 }
 
 }  // namespace hayward::tools

@@ -238,8 +238,7 @@ int run_load_command(LoadCommandOptions options) {
   if (!options.remove_topics.empty() && !is_topic_prefix_of_run(options.remove_topics))
     return report_error(exit_usage, "--remove-topics: expected the prefix of one run, such as load-0123abcd-, found " +
                                         options.remove_topics);
-  if (const auto resolved = resolve_access(options.access, options.search); !resolved)
-    return report_error(exit_usage, resolved.error());
+  resolve_access(options.access, options.search);
   std::string earlier;
   if (!options.compare.empty()) {
     auto text = read_report(options.compare);

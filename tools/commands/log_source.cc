@@ -21,9 +21,9 @@ void LogSource::add_flags(CLI::App& command) {
 
 recovery::Copy LogSource::read() {
   if (!options.directory.empty() && !access.controller.value_or("").empty())
-    throw recovery::Stop(exit_usage, "expected either --controller or --from DIRECTORY, found both");
+    throw Stop(exit_usage, "expected either --controller or --from DIRECTORY, found both");
   if (has_from && options.directory.empty() && !access.controller)
-    throw recovery::Stop(exit_usage, "--from: expected a directory, found an empty name");
+    throw Stop(exit_usage, "--from: expected a directory, found an empty name");
   if (options.directory.empty()) return read_quorum();
   return read_directory();
 }
@@ -35,14 +35,13 @@ recovery::Copy LogSource::read_directory() const {
 }
 
 recovery::Copy LogSource::read_quorum() {
-  if (const auto resolved = resolve_access(access, options.search); !resolved)
-    throw recovery::Stop(exit_usage, resolved.error());
+  resolve_access(access, options.search);
   temporary = std::make_unique<recovery::PrivateCopy>();
   try {
     return temporary->fetch(options);
-  } catch (const recovery::Stop& stop) {
+  } catch (const Stop& stop) {
     if (stop.exit_code != exit_unavailable) throw;
-    throw recovery::Stop(stop.exit_code, std::string(stop.what()) + ". With --from DIRECTORY, no leader is needed");
+    throw Stop(stop.exit_code, std::string(stop.what()) + ". With --from DIRECTORY, no leader is needed");
   }
 }
 

@@ -16,7 +16,7 @@ struct LogSource {
 
   // This object must live as long as `command`.
   void add_flags(CLI::App& command);
-  // Throws recovery::Stop.
+  // Throws Stop.
   recovery::Copy read();
   // For a command that needs both.
   recovery::Copy read_directory() const;

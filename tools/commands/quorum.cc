@@ -1,6 +1,8 @@
 // `hayward quorum`: shows the leader, how far voters are behind and which nodes can be stopped safely; adds and removes
 // voters. Works with Hayward's and Java's controllers.
 // Owner: tools. Runs on the main thread.
+#include "tools/lib/client/quorum.h"
+
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -17,13 +19,10 @@
 #include "tools/commands/quorum/print.h"
 #include "tools/commands/steps.h"
 #include "tools/commands/wait_flag.h"
-#include "tools/lib/base/stop.h"
 #include "tools/lib/base/wait.h"
-#include "tools/lib/client/find_leader.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/node_role.h"
 #include "tools/server/config/listeners.h"
-#include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
@@ -92,8 +91,8 @@ std::string why_not_healthy(const std::expected<Leader, ClientError>& leader, co
 }
 
 int show_quorum(const QuorumOptions& options, Leader& leader, const std::vector<std::string>& alarms) {
-  const auto history = read_history(leader.client, leader.view, options.history);
-  if (!history) report_error(0, "cannot read when the leader changed: " + history.error());
+  const auto history = try_step([&] { return read_history(leader.client, leader.view, options.history); });
+  if (!history) report_error(0, fmt::format("cannot read when the leader changed: {}", history.error().what()));
   const auto changes = history.value_or(std::vector<LeaderChange>{});
   print(options.json ? status_json(leader.view, changes, alarms)
                      : status_text(leader.view, changes, options.change.search));
@@ -111,15 +110,14 @@ int quorum_status(const QuorumOptions& options) {
     if (!reason.empty() && wait.again(reason)) continue;
     if (leader) return show_quorum(options, *leader, alarms);
     report_lost_metadata(alarms);
-    return report_error(exit_unavailable, reason);
+    throw Stop(exit_unavailable, reason);
   }
 }
 
 int replication(const QuorumOptions& options) {
-  const auto leader = find_leader(options.change.search);
-  if (!leader) return report_error(exit_unavailable, leader.error().line);
-  print(options.json ? replication_json(leader->view) : replication_text(leader->view));
-  return leader->view.healthy() ? exit_ok : exit_failed;
+  const QuorumView view = Quorum(options.change.search).leader().view;
+  print(options.json ? replication_json(view) : replication_text(view));
+  return view.healthy() ? exit_ok : exit_failed;
 }
 
 // A broker that is ahead does not start again, and the leader's partitions are then not the real ones.
@@ -139,106 +137,92 @@ int tell_verdict(NodeId id, const Verdict& verdict) {
 
 int may_stop_command(const QuorumOptions& options) {
   const LeaderSearchOptions& search = options.change.search;
-  auto leader = find_leader(search);
-  if (!leader) return report_error(exit_unavailable, leader.error().line);
+  Quorum quorum(search);
+  Leader& leader = quorum.leader();
   // Kafka's tools list the broker of a combined node under its alias, but a stop takes the whole node away.
-  const ReplicaView* named = leader->view.find(NodeId{options.node});
+  const ReplicaView* named = leader.view.find(NodeId{options.node});
   const NodeId id = named != nullptr ? named->node() : NodeId{options.node};
-  NodeRole role = find_role(search, *leader, id);
-  announce_cluster(search, role.cluster_id, leader->address);
+  NodeRole role = find_role(search, leader, id);
+  announce_cluster(search, role.cluster_id, leader.address);
   if (!options.cluster_id.empty() && role.cluster_id != options.cluster_id) {
-    const auto is_own = role.cluster_id.empty() ? leads_cluster(*leader, options.cluster_id) : false;
-    if (!is_own.has_value()) {
-      return report_error(exit_failed,
-                          "cannot check --cluster-id, because Java's leader confirms it only to users with the right "
-                          "ALTER or CLUSTER_ACTION. Use another user, or leave the flag out");
-    }
+    const auto is_own = role.cluster_id.empty() ? leads_cluster(leader, options.cluster_id) : false;
+    if (!is_own.has_value())
+      throw Stop(exit_failed,
+                 "cannot check --cluster-id, because Java's leader confirms it only to users with the right ALTER or "
+                 "CLUSTER_ACTION. Use another user, or leave the flag out");
     if (!*is_own) {
       return tell_verdict(id, {false,
                                fmt::format("expected the cluster {}, found {} at {}", options.cluster_id,
-                                           role.cluster_id.empty() ? "another" : role.cluster_id, leader->address),
+                                           role.cluster_id.empty() ? "another" : role.cluster_id, leader.address),
                                "correct the address"});
     }
     role.cluster_id = options.cluster_id;
   }
-  if (search.probe) probe(leader->view, search.security, false);
-  const ReplicaView* node = leader->view.find(id);
+  if (search.probe) probe(leader.view, search.security, false);
+  const ReplicaView* node = leader.view.find(id);
   const bool is_controller = node != nullptr && (node->voter || !node->address.empty());
-  if (options.broker || std::ranges::count(leader->view.observers, id, &ReplicaView::alias_of) > 0)
+  if (options.broker || std::ranges::count(leader.view.observers, id, &ReplicaView::alias_of) > 0)
     role.is_broker = true;
   // A leader that has lost its metadata does not know its brokers.
   if (!options.quorum_only && (role.is_broker != false || !is_controller)) {
-    if (const auto alarm = alarm_against_stop(search, *leader, id)) return tell_verdict(id, {false, *alarm, {}});
+    if (const auto alarm = alarm_against_stop(search, leader, id)) return tell_verdict(id, {false, *alarm, {}});
   }
   std::optional<Verdict> of_broker;
   // Under Java's leader, only the metadata tells whether a controller is also a broker.
   if (!options.quorum_only && role.is_broker != false) {
-    const int code = run_until_stop(false, [&] {
-      if (role.cluster_id.empty() && !leader->told_cluster_id)
-        throw recovery::Stop(exit_failed, "the leader did not tell its cluster id. Add --cluster-id");
+    const int code = run_until_stop([&] {
+      if (role.cluster_id.empty() && !leader.told_cluster_id)
+        throw Stop(exit_failed, "the leader did not tell its cluster id. Add --cluster-id");
       of_broker = explain::may_stop_broker({.directory = {}, .cluster_id = role.cluster_id, .search = search},
-                                           leader->view, id, options.min_insync_replicas);
+                                           leader.view, id, options.min_insync_replicas);
+      return exit_ok;
     });
     if (code != exit_ok) {
-      return report_error(code == exit_unavailable ? exit_unavailable : exit_failed,
-                          fmt::format("cannot check {}. To check only the quorum, add --quorum-only",
-                                      role.is_broker.has_value() ? "the partitions of this broker"
-                                                                 : "whether this node is a broker with partitions"));
+      throw Stop(code == exit_unavailable ? exit_unavailable : exit_failed,
+                 "cannot check {}. To check only the quorum, add --quorum-only",
+                 role.is_broker.has_value() ? "the partitions of this broker"
+                                            : "whether this node is a broker with partitions");
     }
   }
-  if (node == nullptr && !of_broker) {
-    return report_error(exit_usage, fmt::format("expected a voter or observer of this quorum, found {} ({} lists them)",
-                                                id.value, search.advise("quorum status")));
-  }
+  if (node == nullptr && !of_broker)
+    throw Stop(exit_usage, "expected a voter or observer of this quorum, found {} ({} lists them)", id.value,
+               search.advise("quorum status"));
   if (of_broker && (!of_broker->allowed || !is_controller)) return tell_verdict(id, *of_broker);
-  const Verdict of_quorum = may_stop(leader->view, id);
+  const Verdict of_quorum = may_stop(leader.view, id);
   return tell_verdict(id, of_quorum.allowed ? of_broker.value_or(of_quorum) : of_quorum);
 }
 
-int finish(const QuorumOptions& options, const std::expected<QuorumView, Refusal>& done, const std::string& what) {
-  if (!done) return report_error(done.error().exit_code, done.error().line);
-  if (options.json) {
-    print(replication_json(*done));
-  } else {
-    print(options.change.dry_run ? "dry run, nothing was changed; the result would be: " + what + "\n" : what + "\n");
-    print(replication_text(*done));
-  }
+int finish(const QuorumOptions& options, const QuorumView& view, const std::string& what) {
+  if (!options.json)
+    print((options.change.dry_run ? "dry run, nothing was changed; the result would be: " : "") + what + "\n");
+  print(options.json ? replication_json(view) : replication_text(view));
   return exit_ok;
 }
 
+DirectoryId named_directory(const QuorumOptions& options) {
+  if (const auto id = Uuid::parse(options.directory)) return DirectoryId{*id};
+  throw Stop(exit_usage, "--directory-id: expected 22 characters of base64url, found \"{}\"", options.directory);
+}
+
 // The controller that --id, --directory-id and --endpoint describe.
-std::expected<core::Voter, std::string> named_controller(const QuorumOptions& options) {
-  if (options.node < 0 || options.directory.empty() || options.endpoint.empty()) {
-    return std::unexpected("expected --config FILE, or all of --id, --directory-id and --endpoint");
-  }
-  const auto directory = Uuid::parse(options.directory);
-  if (!directory)
-    return std::unexpected("--directory-id: expected 22 characters of base64url, found \"" + options.directory + "\"");
-  auto endpoints = config::parse_listeners("--endpoint", options.endpoint);
-  if (!endpoints) return std::unexpected(endpoints.error());
+core::Voter named_controller(const QuorumOptions& options) {
+  if (options.node < 0 || options.directory.empty() || options.endpoint.empty())
+    throw Stop(exit_usage, "expected --config FILE, or all of --id, --directory-id and --endpoint");
   core::Voter voter;
   voter.id = NodeId{options.node};
-  voter.directory = DirectoryId{*directory};
-  voter.endpoints = std::move(*endpoints);
+  voter.directory = named_directory(options);
+  voter.endpoints = or_stop(config::parse_listeners("--endpoint", options.endpoint), exit_usage);
   return voter;
 }
 
 int add(const QuorumOptions& options) {
-  const auto voter = options.config.empty() ? named_controller(options) : read_controller(options.config);
-  if (!voter) return report_error(exit_usage, voter.error());
-  return finish(options, add_voter(options.change, *voter),
-                fmt::format("{} (directory {}) is a voter", voter->id.value, voter->directory.to_string()));
+  const core::Voter voter = options.config.empty() ? named_controller(options) : read_controller(options.config);
+  return finish(options, add_voter(options.change, voter),
+                fmt::format("{} (directory {}) is a voter", voter.id.value, voter.directory.to_string()));
 }
 
 int remove(const QuorumOptions& options) {
-  std::optional<DirectoryId> directory;
-  if (!options.directory.empty()) {
-    const auto parsed = Uuid::parse(options.directory);
-    if (!parsed)
-      return report_error(exit_usage,
-                          "--directory-id: expected 22 characters of base64url, found \"" + options.directory + "\"");
-    directory = DirectoryId{*parsed};
-  }
+  const auto directory = options.directory.empty() ? std::nullopt : std::optional(named_directory(options));
   return finish(options, remove_voter(options.change, NodeId{options.node}, directory),
                 fmt::format("{} is no longer a voter", options.node));
 }
@@ -248,19 +232,13 @@ int transfer(const QuorumOptions& options) {
   // A person who gives no argument at all may only be trying the command. Any redirection is the sign of a script.
   const bool asks = !options.has_arguments && std::ranges::all_of(std::array{0, 1, 2}, ::isatty);
   const auto done = transfer_leadership(options.change, wanted, asks);
-  if (!done) return report_error(done.error().exit_code, done.error().line);
-  return finish(options, done->view, fmt::format("{} is the leader", done->leader.value));
+  return finish(options, done.view, fmt::format("{} is the leader", done.leader.value));
 }
 
 using Run = int (*)(const QuorumOptions&);
 
-int run_with_access(QuorumOptions& options, Run run) {
-  const auto resolved = resolve_access(options.access, options.change.search);
-  return resolved ? run(options) : report_error(exit_usage, resolved.error());
-}
-
-CLI::App* add_sub(CLI::App& quorum, Command& chosen, const char* name, const char* text,
-                  const std::shared_ptr<QuorumOptions>& options, Run run) {
+CLI::App* add_sub(CLI::App& quorum, const char* name, const char* text, const std::shared_ptr<QuorumOptions>& options,
+                  Run run) {
   auto* sub = quorum.add_subcommand(name, text);
   auto& search = options->change.search;
   add_access_flags(*sub, options->access);
@@ -274,9 +252,10 @@ CLI::App* add_sub(CLI::App& quorum, Command& chosen, const char* name, const cha
   sub->add_flag("!--no-probe", search.probe,
                 "do not check whether every voter answers; rely on what the leader reports");
   sub->footer("`hayward help quorum` has examples, states and exit codes.");
-  sub->callback([&chosen, sub, options, run] {
+  on_run(*sub, [sub, options, run] {
     options->has_arguments = !sub->parse_order().empty();
-    chosen = [options, run] { return run_with_access(*options, run); };
+    resolve_access(options->access, options->change.search);
+    return run(*options);
   });
   return sub;
 }
@@ -289,13 +268,13 @@ void add_change_options(CLI::App* sub, const std::shared_ptr<QuorumOptions>& opt
 
 }  // namespace
 
-void add_quorum(CLI::App& app, Command& chosen) {
+void add_quorum(CLI::App& app) {
   auto* quorum = app.add_subcommand("quorum", quorum_description);
   quorum->require_subcommand(1);
   quorum->footer(quorum_footer);
   auto options = std::make_shared<QuorumOptions>();
   auto* status_sub = add_sub(
-      *quorum, chosen, "status",
+      *quorum, "status",
       "show the leader, since when and why it leads, the state of each voter, and which nodes can be stopped now",
       options, quorum_status);
   status_sub->add_option("--history", options->history, "how many changes of the leader to show")
@@ -305,12 +284,11 @@ void add_quorum(CLI::App& app, Command& chosen) {
       ->description("has no effect, because the build of each Hayward controller is always shown");
   status_sub->add_flag("--json", options->json, "print one JSON object instead of text");
   add_wait_flag(*status_sub, options->change.wait, "the quorum is healthy");
-  auto* replication_sub = add_sub(*quorum, chosen, "replication",
+  auto* replication_sub = add_sub(*quorum, "replication",
                                   "show log end, lag and last fetch of every voter and observer", options, replication);
   replication_sub->add_flag("--json", options->json, "print one JSON object instead of text");
-  auto* stop_sub =
-      add_sub(*quorum, chosen, "may-stop", "check whether this node can be stopped now; exit code 0: yes, 1: no",
-              options, may_stop_command);
+  auto* stop_sub = add_sub(*quorum, "may-stop", "check whether this node can be stopped now; exit code 0: yes, 1: no",
+                           options, may_stop_command);
   stop_sub->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   stop_sub->add_flag("--broker", options->broker,
                      "check the partitions of this node, even if the leader does not list it as a broker");
@@ -325,9 +303,8 @@ void add_quorum(CLI::App& app, Command& chosen) {
       ->check(CLI::Range(1, INT32_MAX));
   stop_sub->add_option("-t,--cluster-id", options->cluster_id,
                        "answer no if the leader names another cluster; needed if it does not tell the id to this user");
-  auto* add_command =
-      add_sub(*quorum, chosen, "add",
-              "make a running controller a voter, once it has caught up (needs kraft.version 1)", options, add);
+  auto* add_command = add_sub(
+      *quorum, "add", "make a running controller a voter, once it has caught up (needs kraft.version 1)", options, add);
   add_command->add_option("-c,--config", options->config,
                           "the new controller's server.properties; its log directory must be readable here");
   add_command->add_option("--id", options->node, "without --config: id of the new controller");
@@ -337,11 +314,11 @@ void add_quorum(CLI::App& app, Command& chosen) {
                           "without --config: its controller listeners, NAME://host:port,...");
   add_change_options(add_command, options);
   add_wait_flag(*add_command, options->change.wait, "the new controller has caught up")->excludes("--force");
-  auto* remove_command = add_sub(*quorum, chosen, "remove", "remove a voter (needs kraft.version 1)", options, remove);
+  auto* remove_command = add_sub(*quorum, "remove", "remove a voter (needs kraft.version 1)", options, remove);
   remove_command->add_option("node", options->node, "id of the node")->required()->check(CLI::Range(0, INT32_MAX));
   remove_command->add_option("--directory-id", options->directory, "only needed if two voters have this id");
   add_change_options(remove_command, options);
-  auto* transfer_command = add_sub(*quorum, chosen, "transfer",
+  auto* transfer_command = add_sub(*quorum, "transfer",
                                    "move the leadership from a Hayward controller to another voter; if a different one "
                                    "wins, repeat, up to five elections",
                                    options, transfer);
@@ -351,7 +328,7 @@ void add_quorum(CLI::App& app, Command& chosen) {
                    "asks first if it has no argument at all)")
       ->check(CLI::Range(0, INT32_MAX));
   add_change_options(transfer_command, options);
-  add_refill(*quorum, chosen);
+  add_refill(*quorum);
 }
 
 }  // namespace hayward::tools

@@ -9,13 +9,11 @@
 
 namespace hayward::tools {
 
-void add_random_uuid(CLI::App& app, Command& chosen) {
+void add_random_uuid(CLI::App& app) {
   auto* command = app.add_subcommand("random-uuid", "Print a new random id, for `hayward format -t`");
-  command->callback([&chosen] {
-    chosen = [] {
-      std::puts(Prng(random_seed()).uuid().to_string().c_str());
-      return exit_ok;
-    };
+  on_run(*command, [] {
+    std::puts(Prng(random_seed()).uuid().to_string().c_str());
+    return exit_ok;
   });
 }
 

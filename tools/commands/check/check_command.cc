@@ -7,7 +7,6 @@
 #include "tools/lib/client/controller_access.h"
 #include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/process/hidden_texts.h"
-#include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
@@ -68,7 +67,7 @@ void print_findings_as_json(const check::Findings& findings, const std::string& 
 int run_check(const CheckArguments& arguments) {
   const bool container = arguments.options.container;
   if (container == !arguments.options.config.empty())
-    return report_error(exit_usage, "expected either --config FILE or --container");
+    throw Stop(exit_usage, "expected either --config FILE or --container");
   auto properties =
       container ? read_container_settings() : config::load_properties(arguments.options.config, arguments.overrides);
   check::Findings findings;
@@ -87,7 +86,7 @@ int run_check(const CheckArguments& arguments) {
 
 }  // namespace
 
-void add_check(CLI::App& app, Command& chosen) {
+void add_check(CLI::App& app) {
   auto* command = app.add_subcommand("check", "Say whether this node can switch to Hayward; changes nothing");
   command->footer(check_footer);
   auto arguments = std::make_shared<CheckArguments>();
@@ -110,7 +109,7 @@ void add_check(CLI::App& app, Command& chosen) {
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command->add_flag("--json", arguments->json, "print the findings as JSON");
-  command->callback([&chosen, arguments] { chosen = [arguments] { return run_check(*arguments); }; });
+  on_run(*command, [arguments] { return run_check(*arguments); });
 }
 
 }  // namespace hayward::tools

@@ -25,7 +25,6 @@ namespace hayward::tools::check {
 namespace {
 
 namespace fs = std::filesystem;
-using recovery::refuse;
 
 // The running controller can delete or truncate a file while it is read. Real damage is there every time.
 constexpr int read_attempts = 3;
@@ -75,7 +74,7 @@ void replay_all_records(log::Log& log, const config::LogSettings& settings, reco
       doubts.load_batch(batch);
       try {
         metadata.add(folder, start, source, header, batch);
-      } catch (const recovery::Stop& stop) {  // no exception may pass through the log's coroutines
+      } catch (const Stop& stop) {  // no exception may pass through the log's coroutines
         return std::unexpected(stop.what());
       }
       return {};
@@ -196,7 +195,7 @@ Stored check_directory(const config::ServerConfig& settings, std::optional<int> 
       findings.ok("directory", fmt::format("replayed {} of cluster {} up to offset {}",
                                            settings.log.metadata_dir.string(), stored.cluster_id, end.value));
       return stored;
-    } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
+    } catch (const std::runtime_error& error) {  // Stop, or an error of std::filesystem
       failure = error.what();
     }
   }

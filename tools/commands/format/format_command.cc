@@ -88,11 +88,11 @@ bool accept_addresses(config::Faults faults, const config::ServerConfig& config,
 
 // Platforms run `format --ignore-formatted` before every start, with the options of their own Kafka, which can be newer
 // than Hayward. That must not keep a node of a running cluster from starting.
-std::expected<FormatPlan, std::string> choose_plan(const FormatOptions& options, const config::ServerConfig& config,
-                                                   bool is_formatted) {
+FormatPlan choose_plan(const FormatOptions& options, const config::ServerConfig& config, bool is_formatted) {
   const DirectoryId id{Prng(random_seed()).uuid()};
-  auto plan = plan_format(options.arguments, config, id);
-  if (plan || !options.ignore_formatted) return plan;
+  auto plan = try_step([&] { return plan_format(options.arguments, config, id); });
+  if (plan) return std::move(*plan);
+  if (!options.ignore_formatted) throw Stop(plan.error());
   FormatArguments arguments;
   std::string outcome;
   const auto latest = core::latest_metadata_version(config.node.unstable_feature_versions);
@@ -107,10 +107,10 @@ std::expected<FormatPlan, std::string> choose_plan(const FormatOptions& options,
     arguments.release_version = latest.name();
     outcome = "Using " + arguments.release_version + ", which matters only if this node begins a new cluster";
   } else {
-    return plan;
+    throw Stop(plan.error());
   }
   auto other = plan_format(arguments, config, id);
-  if (other) report_error(exit_ok, "warning: " + plan.error() + ". " + outcome);
+  report_error(exit_ok, fmt::format("warning: {}. {}", plan.error().what(), outcome));
   return other;
 }
 
@@ -118,24 +118,22 @@ std::expected<FormatPlan, std::string> choose_plan(const FormatOptions& options,
 
 int format(const FormatOptions& options, const std::expected<Properties, config::Faults>& properties) {
   const auto settings = check_settings(properties, config::Purpose::storage);
-  if (!settings) return exit_usage;
   std::error_code error;
-  const bool is_formatted = std::filesystem::exists(settings->log.metadata_dir / log::meta_properties_name, error);
-  const auto plan = choose_plan(options, *settings, is_formatted);
-  if (!plan) return report_error(exit_usage, plan.error());
-  if (!accept_addresses(plan->wrong_hosts, *settings, is_formatted)) return exit_usage;
+  const bool is_formatted = std::filesystem::exists(settings.log.metadata_dir / log::meta_properties_name, error);
+  const auto plan = choose_plan(options, settings, is_formatted);
+  if (!accept_addresses(plan.wrong_hosts, settings, is_formatted)) return exit_usage;
   // This is usually an unset variable. But Kafka runs such clusters, and they need new nodes, too.
-  if (plan->cluster_id.empty())
+  if (plan.cluster_id.empty())
     report_error(exit_ok,
                  "warning: the cluster id is empty. Unless the other nodes have an empty id, too, delete what this "
                  "command writes, and format again with the right id; `hayward random-uuid` makes a new one");
   auto opened = ring::open_port({}, ring::Backend::epoll);
-  if (!opened) return report_error(exit_unavailable, opened.error().what);
-  const auto work = log::format_directories(*opened->port, make_request(options, *settings, *plan), options.dry_run);
+  if (!opened) throw Stop(exit_unavailable, opened.error().what);
+  const auto work = log::format_directories(*opened->port, make_request(options, settings, plan), options.dry_run);
   if (!work) return report_error(work.error());
-  if (!is_formatted) print_plan(*plan);
+  if (!is_formatted) print_plan(plan);
   print_work(*work, options.dry_run);
-  if (!is_formatted) print_needed_brokers(*plan);
+  if (!is_formatted) print_needed_brokers(plan);
   return exit_ok;
 }
 
@@ -153,7 +151,7 @@ void add_format_options(CLI::App& command, FormatArguments& arguments) {
   command.add_option("-S,--add-scram", arguments.scram, "SCRAM-SHA-256=[name=alice,password=secret]; may be repeated");
 }
 
-void add_format(CLI::App& app, Command& chosen) {
+void add_format(CLI::App& app) {
   auto* command =
       app.add_subcommand("format", "Prepare the log directories of a controller, like `kafka-storage format`");
   auto options = std::make_shared<FormatOptions>();
@@ -169,9 +167,7 @@ void add_format(CLI::App& app, Command& chosen) {
                     "format only the directories that are not formatted yet");
   command->add_flag("--dry-run", options->dry_run,
                     "check everything and print what would be written, but write nothing");
-  command->callback([&chosen, options, config] {
-    chosen = [options, config] { return format(*options, config::load_properties(*config, {})); };
-  });
+  on_run(*command, [options, config] { return format(*options, config::load_properties(*config, {})); });
 }
 
 }  // namespace hayward::tools

@@ -5,67 +5,64 @@
 #include "schemas/records/feature_level_record.h"
 #include "schemas/records/frame.h"
 #include "schemas/records/user_scram_credential_record.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::tools {
 namespace {
 
-using Fault = std::unexpected<std::string>;
 using core::MetadataVersion;
 
-std::expected<std::map<std::string, std::int16_t>, std::string> parse_features(
-    const std::vector<std::string>& arguments) {
+std::map<std::string, std::int16_t> parse_features(const std::vector<std::string>& arguments) {
   std::map<std::string, std::int16_t> levels;
   for (const auto& argument : arguments) {
     const auto equals = argument.find('=');
     const auto level = equals == std::string::npos ? std::nullopt : config::parse_integer(argument.substr(equals + 1));
     if (!level || *level < 0 || *level > INT16_MAX)
-      return Fault("--feature: expected name=level, found \"" + argument + "\"");
+      throw Stop(exit_usage, "--feature: expected name=level, found \"" + argument + "\"");
     if (!levels.emplace(argument.substr(0, equals), static_cast<std::int16_t>(*level)).second)
-      return Fault("--feature: expected each feature once, found " + argument.substr(0, equals) + " twice");
+      throw Stop(exit_usage, "--feature: expected each feature once, found " + argument.substr(0, equals) + " twice");
   }
   return levels;
 }
 
-std::expected<MetadataVersion, std::string> choose_version(const FormatArguments& arguments,
-                                                           const std::map<std::string, std::int16_t>& levels,
-                                                           bool unstable) {
+MetadataVersion choose_version(const FormatArguments& arguments, const std::map<std::string, std::int16_t>& levels,
+                               bool unstable) {
   const auto given = levels.find(std::string(core::metadata_version_feature));
   if (given != levels.end() && !arguments.release_version.empty())
-    return Fault("expected either --release-version or --feature metadata.version, found both");
+    throw Stop(exit_usage, "expected either --release-version or --feature metadata.version, found both");
   const MetadataVersion latest = core::latest_metadata_version(unstable);
   if (given == levels.end() && arguments.release_version.empty()) return latest;
   const auto version = given != levels.end() ? core::metadata_version_from_level(given->second)
                                              : core::metadata_version_from_name(arguments.release_version);
   if (!version || *version > latest || *version < core::minimum_metadata_version) {
     const std::string found = given != levels.end() ? std::to_string(given->second) : arguments.release_version;
-    return Fault("metadata.version: expected a release from 3.3 to " + std::string(latest.name()) + ", found \"" +
-                 found + "\"");
+    throw Stop(exit_usage, "metadata.version: expected a release from 3.3 to " + std::string(latest.name()) +
+                               ", found \"" + found + "\"");
   }
   return *version;
 }
 
 // The kraft.version is 1 if the voters are dynamic, else 0.
-std::expected<std::int16_t, std::string> choose_kraft_version(const std::map<std::string, std::int16_t>& levels,
-                                                              bool dynamic) {
+std::int16_t choose_kraft_version(const std::map<std::string, std::int16_t>& levels, bool dynamic) {
   const auto given = levels.find(std::string(core::kraft_version_feature));
   const std::int16_t wanted = dynamic ? 1 : 0;
   if (given == levels.end() || given->second == wanted) return wanted;
   if (dynamic)
-    return Fault("kraft.version: expected 1, since controller.quorum.voters is not set, found " +
-                 std::to_string(given->second));
-  return Fault("kraft.version: expected 0, since controller.quorum.voters is set, found " +
-               std::to_string(given->second) +
-               "; for a dynamic quorum, remove controller.quorum.voters and use --standalone");
+    throw Stop(exit_usage, "kraft.version: expected 1, since controller.quorum.voters is not set, found " +
+                               std::to_string(given->second));
+  throw Stop(exit_usage, "kraft.version: expected 0, since controller.quorum.voters is set, found " +
+                             std::to_string(given->second) +
+                             "; for a dynamic quorum, remove controller.quorum.voters and use --standalone");
 }
 
-std::expected<void, std::string> choose_features(const std::map<std::string, std::int16_t>& levels, FormatPlan& plan) {
+void choose_features(const std::map<std::string, std::int16_t>& levels, FormatPlan& plan) {
   for (const auto& [name, level] : levels) {
     const auto& known = core::known_features();
     if (name != core::metadata_version_feature &&
         std::ranges::find(known, name, &core::FeatureInfo::name) == known.end())
-      return Fault("--feature: expected a feature that Hayward knows, found " + name);
+      throw Stop(exit_usage, "--feature: expected a feature that Hayward knows, found " + name);
   }
   plan.features[std::string(core::metadata_version_feature)] = plan.metadata_version.level;
   for (const auto& feature : core::known_features()) {
@@ -74,33 +71,32 @@ std::expected<void, std::string> choose_features(const std::map<std::string, std
     const std::int16_t level =
         given != levels.end() ? given->second : core::default_feature_level(feature.name, plan.metadata_version);
     if (level < feature.min || level > feature.max)
-      return Fault(std::string(feature.name) + ": expected a level from " + std::to_string(feature.min) + " to " +
-                   std::to_string(feature.max) + ", found " + std::to_string(level));
+      throw Stop(exit_usage, std::string(feature.name) + ": expected a level from " + std::to_string(feature.min) +
+                                 " to " + std::to_string(feature.max) + ", found " + std::to_string(level));
     if (const auto needed = core::required_metadata_version(feature.name, level);
         needed && *needed > plan.metadata_version)
-      return Fault(std::string(feature.name) + "=" + std::to_string(level) + ": expected metadata.version " +
-                   std::string(needed->name()) + " or later, found " + std::string(plan.metadata_version.name()));
+      throw Stop(exit_usage, std::string(feature.name) + "=" + std::to_string(level) + ": expected metadata.version " +
+                                 std::string(needed->name()) + " or later, found " +
+                                 std::string(plan.metadata_version.name()));
     if (level > 0) plan.features[std::string(feature.name)] = level;
   }
-  return {};
 }
 
 // Parses "id@host:port:directoryId". The endpoint gets the name of the first controller listener. Kafka takes any text
 // as the host here, so a wrong one is only added to `wrong_hosts`.
-std::expected<core::Voter, std::string> parse_controller(const std::string& item, const std::string& listener,
-                                                         config::Faults& wrong_hosts) {
+core::Voter parse_controller(const std::string& item, const std::string& listener, config::Faults& wrong_hosts) {
   const std::string fault = "--initial-controllers: expected id@host:port:directoryId, found \"" + item + "\"";
   const std::size_t at = item.find('@'), last = item.rfind(':'), colon = item.rfind(':', last - 1);
-  if (at >= colon || colon >= last) return Fault(fault);
+  if (at >= colon || colon >= last) throw Stop(exit_usage, fault);
   const auto id = parse_integer(item.substr(0, at), 0, INT32_MAX);
   const auto port = parse_integer(item.substr(colon + 1, last - colon - 1), 0, UINT16_MAX);
   const auto directory = Uuid::parse(item.substr(last + 1));
   std::string host = item.substr(at + 1, colon - at - 1);
   const bool has_brackets = host.starts_with('[') && host.ends_with(']');
   if (has_brackets) host = host.substr(1, host.size() - 2);
-  if (!id || !port || host.empty() || !directory || is_reserved(DirectoryId{*directory})) return Fault(fault);
+  if (!id || !port || host.empty() || !directory || is_reserved(DirectoryId{*directory})) throw Stop(exit_usage, fault);
   if (const auto cure = config::cure_for_host(host)) wrong_hosts.push_back(fault + ". " + *cure);
-  else if (host.contains(':') && !has_brackets) return Fault(fault + ". Put the IPv6 address in brackets");
+  else if (host.contains(':') && !has_brackets) throw Stop(exit_usage, fault + ". Put the IPv6 address in brackets");
   core::Voter voter;
   voter.id = NodeId{static_cast<std::int32_t>(*id)};
   voter.directory = DirectoryId{*directory};
@@ -108,39 +104,39 @@ std::expected<core::Voter, std::string> parse_controller(const std::string& item
   return voter;
 }
 
-std::expected<void, std::string> read_initial_controllers(const FormatArguments& arguments,
-                                                          const config::ServerConfig& config, FormatPlan& plan) {
+void read_initial_controllers(const FormatArguments& arguments, const config::ServerConfig& config, FormatPlan& plan) {
   const std::string& listener = config.node.advertised[0].listener;
   for (const auto& item : config::split_list(arguments.initial_controllers)) {
     auto voter = parse_controller(item, listener, plan.wrong_hosts);
-    if (!voter) return Fault(voter.error());
-    const auto same = [&](const core::Voter& v) { return v.id == voter->id || v.directory == voter->directory; };
+    const auto same = [&](const core::Voter& v) { return v.id == voter.id || v.directory == voter.directory; };
     if (std::ranges::any_of(plan.voters, same))
-      return Fault("--initial-controllers: expected each id and directory id once, found \"" + item + "\" again");
-    if (voter->id == config.node.node_id) plan.metadata_directory_id = voter->directory;
-    plan.voters.push_back(std::move(*voter));
+      throw Stop(exit_usage,
+                 "--initial-controllers: expected each id and directory id once, found \"" + item + "\" again");
+    if (voter.id == config.node.node_id) plan.metadata_directory_id = voter.directory;
+    plan.voters.push_back(std::move(voter));
   }
   std::ranges::sort(plan.voters, {}, &core::Voter::id);
-  return {};
 }
 
 // Chooses the first voters of the quorum from the options on the command line and the setting controller.quorum.voters.
 // The error message names the missing option or the options that contradict each other.
-std::expected<void, std::string> choose_voters(const FormatArguments& arguments, const config::ServerConfig& config,
-                                               FormatPlan& plan) {
+void choose_voters(const FormatArguments& arguments, const config::ServerConfig& config, FormatPlan& plan) {
   const int ways = (arguments.standalone ? 1 : 0) + (arguments.initial_controllers.empty() ? 0 : 1) +
                    (arguments.no_initial_controllers ? 1 : 0);
   if (ways > 1)
-    return Fault("expected one of --standalone, --initial-controllers, --no-initial-controllers, found several");
+    throw Stop(exit_usage,
+               "expected one of --standalone, --initial-controllers, --no-initial-controllers, found several");
   if (!config.node.static_voters.empty()) {
     if (arguments.standalone || !arguments.initial_controllers.empty())
-      return Fault(
+      throw Stop(
+          exit_usage,
           "expected no --standalone or --initial-controllers together with controller.quorum.voters, found both (two "
           "sets of voters would make two quorums); for a dynamic quorum, remove controller.quorum.voters");
-    return {};
+    return;
   }
   if (ways == 0)
-    return Fault(
+    throw Stop(
+        exit_usage,
         "expected --standalone (a quorum of this node alone), --initial-controllers (a list of all first voters) or "
         "--no-initial-controllers (this node joins an existing quorum), since controller.quorum.voters is not set; "
         "found none of them");
@@ -149,19 +145,13 @@ std::expected<void, std::string> choose_voters(const FormatArguments& arguments,
     core::Voter self{config.node.node_id, plan.metadata_directory_id, config.node.advertised};
     plan.voters.push_back(std::move(self));
   }
-  return {};
 }
 
-std::expected<void, std::string> add_scram(const FormatArguments& arguments, FormatPlan& plan) {
-  for (const auto& argument : arguments.scram) {
-    auto credential = parse_scram(argument);
-    if (!credential) return Fault(credential.error());
-    plan.scram.push_back(std::move(*credential));
-  }
+void add_scram(const FormatArguments& arguments, FormatPlan& plan) {
+  for (const auto& argument : arguments.scram) plan.scram.push_back(parse_scram(argument));
   if (!plan.scram.empty() && !plan.metadata_version.scram())
-    return Fault("--add-scram: expected metadata.version 3.5-IV2 or later, found " +
-                 std::string(plan.metadata_version.name()));
-  return {};
+    throw Stop(exit_usage, "--add-scram: expected metadata.version 3.5-IV2 or later, found " +
+                               std::string(plan.metadata_version.name()));
 }
 
 template <class Record>
@@ -212,8 +202,8 @@ std::vector<Buffer> FormatPlan::bootstrap_records() const {
   return frames;
 }
 
-std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
-                                                   DirectoryId new_directory_id) {
+FormatPlan plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
+                       DirectoryId new_directory_id) {
   FormatPlan plan;
   plan.cluster_id = arguments.cluster_id;
   plan.metadata_directory_id = new_directory_id;
@@ -222,18 +212,14 @@ std::expected<FormatPlan, std::string> plan_format(const FormatArguments& argume
   // An empty id is usually an unset variable. But Kafka runs such clusters, and they need new nodes, too.
   const bool founds_without_id = plan.cluster_id.empty() && arguments.standalone;
   if (founds_without_id || plan.cluster_id.starts_with('=') || config::trim(plan.cluster_id) != plan.cluster_id)
-    return Fault("-t: expected a cluster id (hayward random-uuid makes one), found \"" + plan.cluster_id + "\"");
+    throw Stop(exit_usage,
+               "-t: expected a cluster id (hayward random-uuid makes one), found \"" + plan.cluster_id + "\"");
   const auto levels = parse_features(arguments.features);
-  if (!levels) return Fault(levels.error());
-  const auto version = choose_version(arguments, *levels, config.node.unstable_feature_versions);
-  if (!version) return Fault(version.error());
-  plan.metadata_version = *version;
-  const auto kraft_version = choose_kraft_version(*levels, config.node.static_voters.empty());
-  if (!kraft_version) return Fault(kraft_version.error());
-  plan.kraft_version = *kraft_version;
-  for (const auto& step :
-       {choose_features(*levels, plan), choose_voters(arguments, config, plan), add_scram(arguments, plan)})
-    if (!step) return Fault(step.error());
+  plan.metadata_version = choose_version(arguments, levels, config.node.unstable_feature_versions);
+  plan.kraft_version = choose_kraft_version(levels, config.node.static_voters.empty());
+  choose_features(levels, plan);
+  choose_voters(arguments, config, plan);
+  add_scram(arguments, plan);
   return plan;
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <map>
 #include <optional>
 #include <string>
@@ -44,9 +43,9 @@ struct FormatPlan {
   std::vector<Buffer> bootstrap_records() const;
 };
 
-// `new_directory_id` is used if the arguments do not contain a directory id. The error message is a single line.
-std::expected<FormatPlan, std::string> plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
-                                                   DirectoryId new_directory_id);
+// `new_directory_id` is used if the arguments do not contain a directory id. Throws Stop.
+FormatPlan plan_format(const FormatArguments& arguments, const config::ServerConfig& config,
+                       DirectoryId new_directory_id);
 
 // Whether `text`, such as "4.5" or "4.5-IV0", names one of the next releases of Kafka after that of `version`.
 bool is_later_release(std::string_view text, core::MetadataVersion version);

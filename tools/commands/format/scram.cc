@@ -8,6 +8,7 @@
 #include "engine/base/secret_parts.h"
 #include "net/sasl/scram_messages.h"
 #include "schemas/runtime/utf8.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::tools {
@@ -20,15 +21,15 @@ constexpr std::size_t salt_bytes = 32;
 using Components = std::map<std::string, std::string>;
 
 // A password with a comma falls into several items, so `found` must not quote any item.
-std::unexpected<std::string> fault(std::string_view expected, std::string_view found) {
-  return std::unexpected("--add-scram: expected " + std::string(expected) + ", found \"" + std::string(found) + "\"");
+Stop fault(std::string_view expected, std::string_view found) {
+  return {exit_usage, "--add-scram: expected {}, found \"{}\"", expected, found};
 }
 
-std::expected<Components, std::string> parse_components(std::string_view list) {
+Components parse_components(std::string_view list) {
   Components components;
   for (const auto& item : config::split_list(list)) {
     const auto equals = item.find('=');
-    if (equals == std::string::npos) return fault("name=value in the brackets", hidden_text);
+    if (equals == std::string::npos) throw fault("name=value in the brackets", hidden_text);
     std::string value = item.substr(equals + 1);
     if (value.size() >= 2 && value.starts_with('"') && value.ends_with('"')) value = value.substr(1, value.size() - 2);
     components[item.substr(0, equals)] = value;
@@ -41,9 +42,9 @@ std::optional<std::string> take(Components& components, const std::string& key) 
   return node.empty() ? std::nullopt : std::optional(std::move(node.mapped()));
 }
 
-std::expected<Buffer, std::string> decode_base64(const std::string& key, const std::string& text) {
+Buffer decode_base64(const std::string& key, const std::string& text) {
   auto bytes = from_base64(text);
-  if (text.empty() || !bytes) return fault("base64 after " + key + "=", text.empty() ? "" : hidden_text);
+  if (text.empty() || !bytes) throw fault("base64 after " + key + "=", text.empty() ? "" : hidden_text);
   return std::move(*bytes);
 }
 
@@ -53,47 +54,38 @@ void derive_keys(ScramCredential& c, Hash hash, const Buffer& salted) {
 }
 
 // Reads name, iterations and salt. The password is handled by make_credential().
-std::expected<void, std::string> read_components(Components& components, ScramCredential& c) {
+void read_components(Components& components, ScramCredential& c) {
   const auto name = take(components, "name");
-  if (!name || name->empty()) return fault("name=USER in the brackets", "none");
+  if (!name || name->empty()) throw fault("name=USER in the brackets", "none");
   c.name = *name;
   if (const auto iterations = take(components, "iterations")) {
     const auto parsed = config::parse_integer(*iterations);
     if (!parsed || *parsed < min_iterations || *parsed > max_iterations)
-      return fault("iterations from 4096 to 16384", parsed ? std::string_view(*iterations) : hidden_text);
+      throw fault("iterations from 4096 to 16384", parsed ? std::string_view(*iterations) : hidden_text);
     c.iterations = static_cast<std::int32_t>(*parsed);
   }
-  if (const auto salt = take(components, "salt")) {
-    auto bytes = decode_base64("salt", *salt);
-    if (!bytes) return std::unexpected(bytes.error());
-    c.salt = std::move(*bytes);
-  }
-  return {};
+  if (const auto salt = take(components, "salt")) c.salt = decode_base64("salt", *salt);
 }
 
-std::expected<ScramCredential, std::string> make_credential(Hash hash, Components components) {
+ScramCredential make_credential(Hash hash, Components components) {
   ScramCredential c;
   c.mechanism = net::sasl::scram_number(hash);
-  if (auto read = read_components(components, c); !read) return std::unexpected(read.error());
+  read_components(components, c);
   const auto password = take(components, "password");
   const auto salted = take(components, "saltedpassword");
-  if (!components.empty()) return fault("name, password, saltedpassword, salt, iterations", hidden_text);
-  if (!password && !salted) return fault("password=... or saltedpassword=...", "neither");
-  if (!password && c.salt.empty()) return fault("salt=... together with saltedpassword", "none");
+  if (!components.empty()) throw fault("name, password, saltedpassword, salt, iterations", hidden_text);
+  if (!password && !salted) throw fault("password=... or saltedpassword=...", "neither");
+  if (!password && c.salt.empty()) throw fault("salt=... together with saltedpassword", "none");
   if (c.salt.empty()) c.salt = net::sasl::random_bytes(salt_bytes);
-  if (password) {
-    derive_keys(c, hash, net::sasl::salted_password(hash, *password, c.salt, c.iterations));
-    return c;
-  }
-  const auto given = decode_base64("saltedpassword", *salted);
-  if (!given) return std::unexpected(given.error());
-  derive_keys(c, hash, *given);
+  derive_keys(c, hash,
+              password ? net::sasl::salted_password(hash, *password, c.salt, c.iterations)
+                       : decode_base64("saltedpassword", *salted));
   return c;
 }
 
 }  // namespace
 
-std::expected<ScramCredential, std::string> parse_scram(std::string_view argument) {
+ScramCredential parse_scram(std::string_view argument) {
   Arena arena;
   argument = decode_utf8(argument, arena);  // replaces invalid bytes: a terminal may send Latin-1
   constexpr std::string_view form = "SCRAM-SHA-256=[...] or SCRAM-SHA-512=[...]";
@@ -102,13 +94,12 @@ std::expected<ScramCredential, std::string> parse_scram(std::string_view argumen
   const std::string_view mechanism = argument.substr(0, equals);
   std::string_view list = equals == std::string_view::npos ? "" : argument.substr(equals + 1);
   if ((mechanism != "SCRAM-SHA-256" && mechanism != "SCRAM-SHA-512") || !list.starts_with('[') || !list.ends_with(']'))
-    return fault(
+    throw fault(
         form, std::string(
                   mechanism.substr(0, mechanism.starts_with("SCRAM") ? mechanism.find_first_not_of("SCRAMH-_1256") : 0))
                   .append(hidden_text));
   auto components = parse_components(list.substr(1, list.size() - 2));
-  if (!components) return std::unexpected(components.error());
-  return make_credential(mechanism == "SCRAM-SHA-256" ? Hash::sha256 : Hash::sha512, std::move(*components));
+  return make_credential(mechanism == "SCRAM-SHA-256" ? Hash::sha256 : Hash::sha512, std::move(components));
 }
 
 }  // namespace hayward::tools

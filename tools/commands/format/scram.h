@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +20,7 @@ struct ScramCredential {
 
 // Parses "SCRAM-SHA-256=[name=alice,password=secret]", the form of kafka-storage. Optional: iterations (4096 to 16384)
 // and salt (base64; random if absent). Instead of password there can be saltedpassword (base64), which needs a salt.
-// The error says what was expected and what was found.
-std::expected<ScramCredential, std::string> parse_scram(std::string_view argument);
+// Throws Stop.
+ScramCredential parse_scram(std::string_view argument);
 
 }  // namespace hayward::tools

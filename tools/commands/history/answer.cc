@@ -89,7 +89,7 @@ void Answer::flush() {
     return std::fwrite(text.data(), 1, text.size(), out_) == text.size();
   };
   if (!write(json_.take()) || !write(text_) || std::fflush(out_) != 0)
-    throw recovery::Stop(exit_failed, std::string("cannot write the output: ") + std::strerror(errno));
+    throw Stop(exit_failed, std::string("cannot write the output: ") + std::strerror(errno));
   text_.clear();
 }
 

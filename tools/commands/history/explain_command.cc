@@ -75,9 +75,9 @@ std::string answer_json(const recovery::Copy& copy, const explain::Answer& answe
   return json.end_array().end_object().take();
 }
 
-void run_explain(ExplainArguments& arguments) {
+int run_explain(ExplainArguments& arguments) {
   if (arguments.question.topic.empty() == (arguments.question.broker == no_node))
-    throw recovery::Stop(exit_usage, "expected either TOPIC[-PARTITION] or --broker ID");
+    throw Stop(exit_usage, "expected either TOPIC[-PARTITION] or --broker ID");
   constexpr std::int64_t most_older_bytes = 256 << 20;
   if (arguments.question.most_events > 0) arguments.source.options.older_records = {most_older_bytes};
   const auto copy = arguments.source.read();
@@ -85,11 +85,12 @@ void run_explain(ExplainArguments& arguments) {
   arguments.source.temporary.reset();  // a closed pipe can end the process while it prints
   if (arguments.json) std::puts(answer_json(copy, answer).c_str());
   else print_answer(copy, answer);
+  return exit_ok;
 }
 
 }  // namespace
 
-void add_explain(CLI::App& app, Command& chosen) {
+void add_explain(CLI::App& app) {
   auto* command = app.add_subcommand(
       "explain", "Say why a partition is offline or stops clients, and show the history of a topic or broker");
   auto arguments = std::make_shared<ExplainArguments>();
@@ -101,13 +102,7 @@ void add_explain(CLI::App& app, Command& chosen) {
       ->check(CLI::Range(0, INT32_MAX))
       ->capture_default_str();
   command->add_flag("--json", arguments->json, "print one JSON object instead of text");
-  command->callback([&chosen, arguments] {
-    chosen = [arguments] {
-      const int code = run_until_stop(arguments->json, [&] { run_explain(*arguments); });
-      arguments->source.temporary.reset();
-      return code;
-    };
-  });
+  on_run(*command, [arguments] { return run_explain(*arguments); });
 }
 
 }  // namespace hayward::tools

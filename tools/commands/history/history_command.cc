@@ -30,21 +30,18 @@ struct HistoryArguments {
   std::optional<std::string> allow_everyone;
 };
 
-template <class... T>
-[[noreturn]] void wrong(fmt::format_string<T...> pattern, T&&... values) {
-  throw recovery::Stop(exit_usage, fmt::format(pattern, std::forward<T>(values)...));
-}
-
 std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::string>& text, std::int64_t now_ms) {
   if (!text) return std::nullopt;
   const auto time_ms = history::parse_time(*text, now_ms);
   if (!time_ms) {
     if (const auto zone = history::unknown_zone(); zone && history::parse_time(*text + " UTC", now_ms)) {
-      wrong(
+      throw Stop(
+          exit_usage,
           R"({}: "{}" is a local time, but this system does not know the zone TZ={}. Correct TZ, install the package tzdata, or add an offset to the time, as in "14:30 +01:00")",
           flag, *text, *zone);
     }
-    wrong(
+    throw Stop(
+        exit_usage,
         R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". Add the zone to a time near a change of the clocks. Offsets have {}-offset)",
         flag, *text, flag);
   }
@@ -64,21 +61,26 @@ void read_window(HistoryArguments& arguments) {
         "A time without a zone was read as local time. If it is from a list or a log in UTC, add UTC to it");
   // "Nothing has changed" would be a misleading answer to a slip in the time zone.
   if (since.time_ms > now_ms)
-    wrong("--since: expected a time in the past, found {}. It is now {}. Add \"yesterday\", a date or a zone",
-          recovery::utc_text(since.time_ms.value_or(0)), recovery::utc_text(now_ms));
+    throw Stop(exit_usage,
+               "--since: expected a time in the past, found {}. It is now {}. Add \"yesterday\", a date or a zone",
+               recovery::utc_text(since.time_ms.value_or(0)), recovery::utc_text(now_ms));
   if ((until.time_ms && since.time_ms >= until.time_ms) || (until.offset && since.offset >= until.offset))
-    wrong("expected a range that begins before its end, found an empty one. The end is not a part of the range");
+    throw Stop(exit_usage,
+               "expected a range that begins before its end, found an empty one. The end is not a part of the range");
   if (arguments.undo && !since.is_set())
-    wrong("--undo: expected --since or --since-offset, because the commands would otherwise undo all that the log has");
+    throw Stop(
+        exit_usage,
+        "--undo: expected --since or --since-offset, because the commands would otherwise undo all that the log has");
 }
 
 void check_names(const history::Question& question) {
   const auto is_empty = [](const std::string& name) { return name.empty(); };
   if (std::ranges::any_of(question.filter.topics, is_empty) ||
       std::ranges::any_of(question.filter.principals, is_empty))
-    wrong("expected the name of a topic or principal, found an empty one");
+    throw Stop(exit_usage, "expected the name of a topic or principal, found an empty one");
   for (const std::string& text : {question.tools.servers, question.tools.command_config})
-    if (printable(text) != text) wrong("expected an address or a file without control characters, found \"{}\"", text);
+    if (printable(text) != text)
+      throw Stop(exit_usage, "expected an address or a file without control characters, found \"{}\"", text);
 }
 
 // With --apply, the old values can come from a directory, but the present ones always come from the quorum.
@@ -96,38 +98,37 @@ recovery::Copy read_logs(HistoryArguments& arguments) {
 int run_history(HistoryArguments& arguments) {
   constexpr std::int64_t most_older_bytes = std::int64_t{2} << 30;  // two segments of the default size
   history::Question& question = arguments.question;
-  recovery::Copy copy;
+  read_window(arguments);
+  check_names(question);
+  question.view = arguments.undo ? history::View::undo : arguments.net ? history::View::net : history::View::changes;
+  const history::Bound& since = question.window.since;
+  arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
+  const recovery::Copy copy = read_logs(arguments);
+  const std::int64_t now_ms = ring::system_wall_ms();
+  question.clock_lead_ms = copy.time_ms > now_ms ? copy.time_ms - now_ms : 0;  // an old record proves nothing
+  question.may_allow_everyone = arguments.allow_everyone == "true";
+  question.assumes_denial = !arguments.allow_everyone;
   std::optional<history::RunningQuorum> quorum;
-  std::optional<history::Applying> applying;
-  const int code = run_until_stop(question.json, [&] {
-    read_window(arguments);
-    check_names(question);
-    question.view = arguments.undo ? history::View::undo : arguments.net ? history::View::net : history::View::changes;
-    const history::Bound& since = question.window.since;
-    arguments.source.options.older_records = {most_older_bytes, since.time_ms, since.offset};
-    copy = read_logs(arguments);
-    const std::int64_t now_ms = ring::system_wall_ms();
-    question.clock_lead_ms = copy.time_ms > now_ms ? copy.time_ms - now_ms : 0;  // an old record proves nothing
-    question.may_allow_everyone = arguments.allow_everyone == "true";
-    question.assumes_denial = !arguments.allow_everyone;
-    if (!arguments.undo || arguments.source.temporary == nullptr) return;
+  if (arguments.undo && arguments.source.temporary != nullptr) {
     auto& target = quorum.emplace(arguments.source.options, *arguments.source.temporary, copy.cluster_id);
     question.clock_lead_ms = target.clock_lead_ms();
     if (!arguments.allow_everyone) question.may_allow_everyone = target.may_allow_everyone();
     question.broker_defaults = [&target](const core::Image& present) { return target.broker_defaults(present); };
-    if (!arguments.apply) return;
-    target.announce();
+  }
+  std::optional<history::Applying> applying;
+  if (quorum && arguments.apply) {
+    quorum->announce();
     const std::function<void()> confirm = [&] {
       if (!arguments.yes) recovery::confirm_plan(question.json);
     };
-    question.applying = &applying.emplace(history::Applying{target, arguments.dry_run ? nullptr : confirm});
-  });
+    question.applying = &applying.emplace(history::Applying{*quorum, arguments.dry_run ? nullptr : confirm});
+  }
   static std::shared_ptr<void> memory;  // end_process() destroys no static object
   // The report puts an error into its own object of JSON.
-  const int result =
-      code != exit_ok ? code : run_until_stop(false, [&] { memory = history::report(copy, question, stdout); });
-  arguments.source.temporary.reset();
-  return result;
+  return run_until_stop([&] {
+    memory = history::report(copy, question, stdout);
+    return exit_ok;
+  });
 }
 
 template <class T>
@@ -167,7 +168,7 @@ void add_filter(CLI::App& command, history::Filter& filter) {
 
 }  // namespace
 
-void add_history(CLI::App& app, Command& chosen) {
+void add_history(CLI::App& app) {
   auto* command = app.add_subcommand("history", "List what has changed, with the old values and how to restore them");
   command->footer(history_footer);
   auto arguments = std::make_shared<HistoryArguments>();
@@ -205,7 +206,7 @@ void add_history(CLI::App& app, Command& chosen) {
       ->needs("--undo");
   arguments->source.add_flags(*command);
   command->add_flag("--json", question.json, "print one JSON object instead of text");
-  command->callback([&chosen, arguments] { chosen = [arguments] { return run_history(*arguments); }; });
+  on_run(*command, [arguments] { return run_history(*arguments); });
 }
 
 }  // namespace hayward::tools

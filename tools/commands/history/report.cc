@@ -173,7 +173,7 @@ std::shared_ptr<void> report(const recovery::Copy& copy, const Question& questio
                                              : std::make_shared<ListOfChanges>(whole, question, out);
   try {
     report->run();
-  } catch (const recovery::Stop& stop) {
+  } catch (const Stop& stop) {
     report->fail(stop.what());
     report->flush();
     throw;

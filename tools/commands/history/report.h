@@ -35,7 +35,7 @@ struct Question {
   std::vector<std::string> warnings{};  // about the arguments
 };
 
-// Throws recovery::Stop if the log cannot be replayed. It then prints an object of JSON to its end, with the key
+// Throws Stop if the log cannot be replayed. It then prints an object of JSON to its end, with the key
 // "error".
 // Returns its memory, so that a process which is about to end need not free millions of objects one by one.
 std::shared_ptr<void> report(const recovery::Copy& copy, const Question& question, std::FILE* out);

@@ -5,7 +5,7 @@
 
 #include "tools/commands/commands.h"
 #include "tools/commands/inspect/inspector.h"
-#include "tools/server/process/exit_code.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/process/report_error.h"
 
 namespace hayward::tools {
@@ -21,11 +21,9 @@ struct InspectOptions {
 int inspect(InspectOptions options) {
   if (!options.selection.type.empty()) {
     const std::string key = type_key(options.selection.type);
-    if (!is_known_type(key)) {
-      return report_error(exit_usage,
-                          "--type: expected a record type such as PartitionChange or LEADER_CHANGE, found \"" +
-                              options.selection.type + "\"");
-    }
+    if (!is_known_type(key))
+      throw Stop(exit_usage, "--type: expected a record type such as PartitionChange or LEADER_CHANGE, found \"{}\"",
+                 options.selection.type);
     options.selection.type = key;
   }
   const bool records = options.records || options.selection.has_offset_limits() || !options.selection.type.empty();
@@ -37,16 +35,14 @@ int inspect(InspectOptions options) {
     report_error(exit_usage, inspected.error());
     printer->skip_path();
   }
-  if (!printer->end()) {
-    return report_error(exit_failed, "cannot write to standard output");
-  }
+  if (!printer->end()) return report_error(exit_failed, "cannot write to standard output");
   if (!printer->is_complete()) return exit_usage;
   return printer->faults() == 0 ? exit_ok : exit_failed;
 }
 
 }  // namespace
 
-void add_inspect(CLI::App& app, Command& chosen) {
+void add_inspect(CLI::App& app) {
   auto* command = app.add_subcommand("inspect", "Show and check the files that a controller wrote, Hayward or Java");
   command->footer(
       "It changes nothing and can run while the controller runs. Exit code 1: damage was found.\n"
@@ -64,7 +60,7 @@ void add_inspect(CLI::App& app, Command& chosen) {
   command->add_option("--type", options->selection.type,
                       "show only records of this type, e.g. PartitionChange or LEADER_CHANGE");
   command->add_flag("--json", options->json, "print one JSON object instead of text");
-  command->callback([&chosen, options] { chosen = [options] { return inspect(*options); }; });
+  on_run(*command, [options] { return inspect(*options); });
 }
 
 }  // namespace hayward::tools

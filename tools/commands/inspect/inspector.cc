@@ -46,7 +46,7 @@ std::string why_recover_refuses(const fs::path& backup, bool live) {
     try {
       recovery::check_as_only_copy(backup);
       return "";
-    } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
+    } catch (const std::runtime_error& error) {  // Stop, or an error of std::filesystem
       reason = error.what();
     }
   }

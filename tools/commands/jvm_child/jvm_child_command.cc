@@ -16,6 +16,7 @@
 #include "tools/commands/steps.h"
 #include "tools/lib/base/disk.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/base/wait.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/log_copy/broker_copy.h"
 #include "tools/server/launcher/java_command.h"
@@ -50,7 +51,7 @@ struct Pipes {
   int ask(const std::string& line) const {
     send(line + "\n");
     const int answer = std::getchar();
-    if (answer == EOF) throw recovery::Stop(exit_failed, "the JVM has given up the start");
+    if (answer == EOF) throw Stop(exit_failed, "the JVM has given up the start");
     return answer;
   }
 
@@ -71,12 +72,11 @@ class Child final : public ParentJvm {
 
   // Returns the level with which Kafka would begin an empty log.
   std::int16_t wait_until_accepted() {
-    const auto identity = read_identity(config_.log, config_.node.node_id);
-    if (!identity) recovery::refuse("{}", identity.error());
+    const auto identity = or_stop(read_identity(config_.log, config_.node.node_id), exit_refused);
     const core::Endpoint& own = own_endpoint(config_.node);
     return static_cast<std::int16_t>(pipes_->ask(fmt::format("node {} {} {} {}", config_.node.node_id.value,
                                                              core::alias_of(config_.node.node_id).value,
-                                                             address_of(own), printable(identity->cluster_id))));
+                                                             address_of(own), printable(identity.cluster_id))));
   }
 
   // Takes Kafka's lock, which keeps all others out until the log has its own.
@@ -86,8 +86,8 @@ class Child final : public ParentJvm {
       return has_lock_holder(directory / log::lock_name) || has_lock_holder(directory / log::own_lock_name) ||
              find_other_writer(directory);
     };
-    const auto deadline = std::chrono::steady_clock::now() + wait_for_old_process;
-    while (is_in_use() && std::chrono::steady_clock::now() < deadline) ::poll(nullptr, 0, poll_interval_ms);
+    Wait wait(wait_for_old_process, std::chrono::milliseconds{poll_interval_ms});
+    while (is_in_use() && wait.again()) continue;
     if (auto existing = recovery::lock_if_used(directory)) lock_.emplace(std::move(*existing));
     recovery::lock_for_writing(directory, lock_);
   }
@@ -95,7 +95,7 @@ class Child final : public ParentJvm {
   void wait_until_allowed(const core::LogState& log, const core::Image& image) override {
     const auto& directory = config_.log.metadata_dir;
     if (config_.has_broker) {
-      if (const auto conflict = find_alias_conflict(config_.node, image)) recovery::refuse("{}", *conflict);
+      if (const auto conflict = find_alias_conflict(config_.node, image)) refuse("{}", *conflict);
       recovery::hide_progress();
       if (const auto aside = recovery::prepare_broker_copy(directory, config_.node, log))
         report_error(
@@ -146,8 +146,7 @@ std::expected<Properties, config::Faults> read_settings_of(const std::string& pa
 
 int check_before_java(const std::string& parent) {
   const auto settings = check_settings(read_settings_of(parent), config::Purpose::storage);
-  if (!settings) return exit_usage;
-  const auto& directory = settings->log.metadata_dir;
+  const auto& directory = settings.log.metadata_dir;
   if (!std::filesystem::exists(directory / log::combined_directory_name)) return exit_ok;
   recovery::hide_progress();
   try {
@@ -161,23 +160,18 @@ int check_before_java(const std::string& parent) {
 int run_as_jvm_child(const std::string& parent) {
   // In this order, the end of the JVM cannot be missed.
   if (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || std::to_string(::getppid()) != parent)
-    return report_error(exit_usage, "this process is not the child of " + parent);
+    throw Stop(exit_usage, "this process is not the child of " + parent);
   leave_signals_to_jvm();
   auto settings = check_settings(read_settings_of(parent), config::Purpose::serve);
-  if (!settings) return exit_usage;
   raise_descriptor_limit();
   // From here on, no line of the log may wait for the JVM.
   std::FILE* to_jvm = ::fdopen(::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0), "w");
   if (to_jvm == nullptr || ::dup2(STDOUT_FILENO, STDERR_FILENO) < 0)
-    return report_error(exit_failed, "cannot use the pipe to the JVM");
-  Child child(*settings, to_jvm);
-  int served = exit_ok;
-  const int stopped = run_until_stop(false, [&] {
-    settings->node.default_level = child.wait_until_accepted();
-    child.lock();
-    served = run_server(*settings, false, &child);
-  });
-  return stopped != exit_ok ? stopped : served;
+    throw Stop(exit_failed, "cannot use the pipe to the JVM");
+  Child child(settings, to_jvm);
+  settings.node.default_level = child.wait_until_accepted();
+  child.lock();
+  return run_server(settings, false, &child);
 }
 
 }  // namespace hayward::tools

@@ -25,7 +25,7 @@ std::expected<void, std::string> with_image(const LeaderSearchOptions& search, c
     const recovery::PrivateCopy copy;
     use(recovery::Metadata(copy.fetch({.directory = {}, .cluster_id = load.cluster_id, .search = search})).image);
     return {};
-  } catch (const std::runtime_error& error) {  // recovery::Stop, or an error of std::filesystem
+  } catch (const std::runtime_error& error) {  // Stop, or an error of std::filesystem
     return std::unexpected(std::string("cannot read the metadata log: ") + error.what());
   }
 }

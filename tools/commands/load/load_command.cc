@@ -155,7 +155,7 @@ void add_topic_options(CLI::App& command, LoadOptions& load) {
 
 }  // namespace
 
-void add_load(CLI::App& app, Command& chosen) {
+void add_load(CLI::App& app) {
   auto* command = app.add_subcommand("load", load_description);
   auto options = std::make_shared<LoadCommandOptions>();
   add_broker_options(*command, *options);
@@ -192,7 +192,7 @@ void add_load(CLI::App& app, Command& chosen) {
     command->get_option(flag)->check(
         [](const std::string& path) { return path.empty() ? "expected a file, found nothing" : ""; });
   }
-  command->callback([&chosen, options] { chosen = [options] { return run_load_command(*options); }; });
+  on_run(*command, [options] { return run_load_command(*options); });
 }
 
 }  // namespace hayward::tools

@@ -1,13 +1,11 @@
 // Adds a controller to the voters, or removes one. Before it asks the leader, it makes checks that Kafka does not make;
-// afterwards it waits until the change is visible.
+// afterwards it waits until the change is visible. All functions throw Stop.
 // Owner: `hayward quorum`. Runs on the main thread.
 #pragma once
 
 #include <chrono>
-#include <expected>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "engine/core/types.h"
 #include "tools/lib/client/find_leader.h"
@@ -21,21 +19,17 @@ struct ChangeOptions {
   std::chrono::seconds wait{0};  // how long a failed check is repeated
 };
 
-// Reads a controller's id, directory id and endpoints from its server.properties and meta.properties. The error says
-// what was expected and what was found.
-std::expected<core::Voter, std::string> read_controller(const std::string& config_path);
-
-// Why a change was refused, and the exit code.
-struct Refusal {
-  int exit_code;
-  std::string line;
-};
+// Reads a controller's id, directory id and endpoints from its server.properties and meta.properties.
+core::Voter read_controller(const std::string& config_path);
 
 // add_voter() and remove_voter() return the state of the quorum after the change (in a dry run: the present state).
-std::expected<QuorumView, Refusal> add_voter(const ChangeOptions& options, const core::Voter& voter);
+QuorumView add_voter(const ChangeOptions& options, const core::Voter& voter);
 // `directory` is only needed if two voters have this id.
-std::expected<QuorumView, Refusal> remove_voter(const ChangeOptions& options, NodeId id,
-                                                std::optional<DirectoryId> directory);
+QuorumView remove_voter(const ChangeOptions& options, NodeId id, std::optional<DirectoryId> directory);
+
+// Says why the leader has refused a request, and what to do.
+std::string refusal_text(const Leader& leader, ErrorCode error, std::optional<std::string_view> message,
+                         const std::string& advice);
 
 struct Transferred {
   NodeId leader;    // in a dry run: the voter that would lead
@@ -46,7 +40,6 @@ struct Transferred {
 // Without `wanted`, chooses the up-to-date voter with the longest log, and accepts any new leader. If `wanted` leads
 // already, nothing changes. If another voter wins the election, that one is asked to hand over, a few times at most.
 // With `asks`, the user must agree first.
-std::expected<Transferred, Refusal> transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted,
-                                                        bool asks);
+Transferred transfer_leadership(const ChangeOptions& options, std::optional<NodeId> wanted, bool asks);
 
 }  // namespace hayward::tools

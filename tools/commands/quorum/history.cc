@@ -9,6 +9,7 @@
 #include "schemas/batch/control.h"
 #include "schemas/messages/fetch_response.h"
 #include "tools/lib/base/epoch_gap.h"
+#include "tools/lib/base/stop.h"
 #include "tools/lib/client/metadata_fetch.h"
 
 namespace hayward::tools {
@@ -30,20 +31,15 @@ struct FetchPosition {
   Epoch last_epoch;
 };
 
-std::expected<FetchedPartition, std::string> fetch(Client& leader, const QuorumView& view, FetchPosition position) {
+FetchedPartition fetch(Client& leader, const QuorumView& view, FetchPosition position) {
   Arena arena;
   auto request = metadata_fetch(view.epoch, Offset{position.offset}, position.last_epoch, arena);
   if (!view.cluster_id.empty()) request.cluster_id = view.cluster_id;
-  const auto answer = fetch_metadata(leader, request, fetch_version);
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->error_code != ErrorCode::none)
-    return std::unexpected("the log: " + std::string(name(answer->error_code)));
-  if (!answer->partition) {
-    return std::unexpected("the log: expected one partition in the answer");
-  }
-  const FetchedPartition& found = *answer->partition;
-  if (found.error_code != ErrorCode::none) return std::unexpected("the log: " + std::string(name(found.error_code)));
-  return found;
+  const auto answer = or_stop(fetch_metadata(leader, request, fetch_version), exit_unavailable);
+  if (answer.error_code != ErrorCode::none) refuse("the log: {}", name(answer.error_code));
+  if (!answer.partition) refuse("the log: expected one partition in the answer");
+  if (answer.partition->error_code != ErrorCode::none) refuse("the log: {}", name(answer.partition->error_code));
+  return *answer.partition;
 }
 
 std::vector<NodeId> ids(const auto& voters) {
@@ -78,36 +74,27 @@ std::optional<LeaderChange> find_change(const FetchedPartition& partition, std::
   return std::nullopt;
 }
 
-std::expected<std::optional<LeaderChange>, std::string> change_at(Client& leader, const QuorumView& view,
-                                                                  FetchPosition at) {
+std::optional<LeaderChange> change_at(Client& leader, const QuorumView& view, FetchPosition at) {
   if (at.offset > 0) {  // also fetch the previous batch; the response is empty if the log begins at this offset
-    const auto around = fetch(leader, view, {at.offset - 1, at.last_epoch});
-    if (!around) return std::unexpected(around.error());
-    if (auto change = find_change(*around, at.offset)) return change;
+    if (auto change = find_change(fetch(leader, view, {at.offset - 1, at.last_epoch}), at.offset)) return change;
   }
-  const auto from = fetch(leader, view, at);
-  if (!from) return std::unexpected(from.error());
-  return find_change(*from, at.offset);
+  return find_change(fetch(leader, view, at), at.offset);
 }
 
 std::string seconds(std::int64_t ms) { return fmt::format("{:.1f} s", static_cast<double>(ms) / 1000); }
 
 }  // namespace
 
-std::expected<std::vector<LeaderChange>, std::string> read_history(Client& leader, const QuorumView& view,
-                                                                   std::size_t count) {
+std::vector<LeaderChange> read_history(Client& leader, const QuorumView& view, std::size_t count) {
   std::vector<LeaderChange> history;
   Epoch epoch = view.epoch;
   std::int64_t beyond = view.log_end;
   while (history.size() < count && epoch.value > 0 && beyond > 0) {
-    const auto corrected = fetch(leader, view, {beyond, Epoch{epoch.value - 1}});
-    if (!corrected) return std::unexpected(corrected.error());
-    const auto [before, start] = corrected->diverging_epoch;
+    const auto [before, start] = fetch(leader, view, {beyond, Epoch{epoch.value - 1}}).diverging_epoch;
     if (start.value < 0 || start.value >= beyond) break;  // the log no longer has the start of this epoch
     const auto change = change_at(leader, view, {start.value, Epoch{std::max(before.value, 0)}});
-    if (!change) return std::unexpected(change.error());
-    if (!*change) break;
-    history.push_back(**change);
+    if (!change) break;
+    history.push_back(*change);
     epoch = before;
     beyond = start.value;
   }

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,9 +24,8 @@ struct LeaderChange {
 };
 
 // Returns the newest `count` changes of the leader, newest first. Returns fewer if the log no longer contains them.
-// `leader` is the controller that `view` came from. The error says what went wrong.
-std::expected<std::vector<LeaderChange>, std::string> read_history(Client& leader, const QuorumView& view,
-                                                                   std::size_t count);
+// `leader` is the controller that `view` came from. Throws Stop.
+std::vector<LeaderChange> read_history(Client& leader, const QuorumView& view, std::size_t count);
 
 // Says in one sentence why the newest change happened. The text is empty if the reason is not known.
 std::string why_changed(const QuorumView& view, const std::vector<LeaderChange>& history);

@@ -9,6 +9,7 @@
 #include "log/formats/meta_properties.h"
 #include "log/io/names.h"
 #include "tools/commands/quorum/change_voters.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/config/listeners.h"
 #include "tools/server/config/server_config.h"
 #include "tools/server/config/text.h"
@@ -36,63 +37,56 @@ std::string metadata_directory(const Properties& properties) {
 }
 
 // Returns the endpoints of the controller listeners. Entries of advertised.listeners take precedence over `listeners`.
-std::expected<std::vector<core::Endpoint>, std::string> controller_listeners(const Properties& properties,
-                                                                             const std::string& path) {
+std::vector<core::Endpoint> controller_listeners(const Properties& properties, const std::string& path) {
   std::map<std::string, core::Endpoint> endpoints;
   for (const char* key : {"listeners", "advertised.listeners"}) {
     const auto given = config::parse_listeners(key, value(properties, key));
-    if (!given) return std::unexpected(path + ": " + given.error());
+    if (!given) throw Stop(exit_usage, "{}: {}", path, given.error());
     for (const core::Endpoint& endpoint : *given) endpoints.insert_or_assign(endpoint.listener, endpoint);
   }
   std::vector<core::Endpoint> found;
   for (const std::string& name : config::split_list(config::upper(value(properties, "controller.listener.names")))) {
     if (const auto at = endpoints.find(name); at != endpoints.end()) found.push_back(at->second);
   }
-  if (found.empty()) {
-    return std::unexpected(
-        fmt::format("{}: listeners: expected a listener from controller.listener.names, found \"{}\"", path,
-                    value(properties, "listeners")));
-  }
+  if (found.empty())
+    throw Stop(exit_usage, "{}: listeners: expected a listener from controller.listener.names, found \"{}\"", path,
+               value(properties, "listeners"));
   for (const core::Endpoint& endpoint : found) {
     if (!config::is_wildcard(endpoint.host)) continue;
-    return std::unexpected(
-        fmt::format("{}: listeners: expected a host that the other controllers can reach, found \"{}\" for {}: set "
-                    "advertised.listeners",
-                    path, endpoint.host, endpoint.listener));
+    throw Stop(exit_usage,
+               "{}: listeners: expected a host that the other controllers can reach, found \"{}\" for {}: set "
+               "advertised.listeners",
+               path, endpoint.host, endpoint.listener);
   }
   return found;
 }
 
 }  // namespace
 
-std::expected<core::Voter, std::string> read_controller(const std::string& config_path) {
+core::Voter read_controller(const std::string& config_path) {
   const auto properties = config::load_properties(config_path, {});
-  if (!properties) return std::unexpected(properties.error().empty() ? config_path : properties.error()[0]);
+  if (!properties) throw Stop(exit_usage, properties.error().empty() ? config_path : properties.error()[0]);
   core::Voter voter;
   const std::string id = value(*properties, "node.id");
   const auto number = parse_number<std::int32_t>(id);
-  if (!number || *number < 0) {
-    return std::unexpected(fmt::format("{}: node.id: expected a number, found \"{}\"", config_path, id));
-  }
+  if (!number || *number < 0) throw Stop(exit_usage, "{}: node.id: expected a number, found \"{}\"", config_path, id);
   voter.id = NodeId{*number};
-  auto listeners = controller_listeners(*properties, config_path);
-  if (!listeners) return std::unexpected(listeners.error());
-  voter.endpoints = std::move(*listeners);
+  voter.endpoints = controller_listeners(*properties, config_path);
   const std::string meta_path = metadata_directory(*properties) + "/" + std::string(log::meta_properties_name);
   const auto text = read_file(meta_path);
   if (!text)
-    return std::unexpected(
-        meta_path +
-        ": cannot be read; run this command on the machine of the new controller after it was formatted, or use --id, "
-        "--directory-id and --endpoint");
+    throw Stop(exit_usage,
+               "{}: cannot be read; run this command on the machine of the new controller after it was formatted, or "
+               "use --id, --directory-id and --endpoint",
+               meta_path);
   const auto meta = log::parse_meta_properties(*text, meta_path);
-  if (!meta) return std::unexpected(meta.error().to_line());
+  if (!meta) throw Stop(exit_usage, meta.error().to_line());
   if (meta->node_id != voter.id) {
-    return std::unexpected(fmt::format("{}: node.id: expected {} as in {}, found {}", meta_path, voter.id.value,
-                                       config_path, meta->node_id ? fmt::format("{}", meta->node_id->value) : "none"));
+    throw Stop(exit_usage, "{}: node.id: expected {} as in {}, found {}", meta_path, voter.id.value, config_path,
+               meta->node_id ? fmt::format("{}", meta->node_id->value) : "none");
   }
   if (!meta->directory_id)
-    return std::unexpected(meta_path + ": expected a directory.id, found none (start the controller once)");
+    throw Stop(exit_usage, "{}: expected a directory.id, found none (start the controller once)", meta_path);
   voter.directory = *meta->directory_id;
   return voter;
 }

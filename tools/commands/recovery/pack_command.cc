@@ -6,7 +6,6 @@
 
 #include "tools/commands/commands.h"
 #include "tools/commands/recovery/tar_stream.h"
-#include "tools/commands/steps.h"
 #include "tools/lib/base/stop.h"
 #include "tools/server/process/terminal.h"
 
@@ -28,28 +27,25 @@ int pause_until_stopped() {
 
 }  // namespace
 
-void add_pack(CLI::App& app, Command& chosen) {
+void add_pack(CLI::App& app) {
   auto* command =
       app.add_subcommand("pack", "Print a copy of the metadata log as a tar archive, for `recover --from -`");
   auto directory = std::make_shared<std::string>();
   command->add_option("directory", *directory, "a backup, or the log directory of a controller or broker")->required();
-  command->callback([&chosen, directory] {
-    chosen = [directory] {
-      return run_until_stop(false, [&] {
-        if (directory->empty()) throw recovery::Stop(exit_usage, "expected a directory, found an empty name");
-        if (::isatty(STDOUT_FILENO) == 1)
-          throw recovery::Stop(exit_usage,
-                               "expected a pipe or a file as standard output, found a terminal, which would damage the "
-                               "archive. Use `kubectl exec` without -t");
-        recovery::pack_copy(*directory, stdout);
-      });
-    };
+  on_run(*command, [directory] {
+    if (directory->empty()) throw Stop(exit_usage, "expected a directory, found an empty name");
+    if (::isatty(STDOUT_FILENO) == 1)
+      throw Stop(exit_usage,
+                 "expected a pipe or a file as standard output, found a terminal, which would damage the archive. Use "
+                 "`kubectl exec` without -t");
+    recovery::pack_copy(*directory, stdout);
+    return exit_ok;
   });
 }
 
-void add_pause(CLI::App& app, Command& chosen) {
-  app.add_subcommand("pause", "Do nothing until SIGTERM, so that a container stays up without its controller")
-      ->callback([&chosen] { chosen = pause_until_stopped; });
+void add_pause(CLI::App& app) {
+  on_run(*app.add_subcommand("pause", "Do nothing until SIGTERM, so that a container stays up without its controller"),
+         pause_until_stopped);
 }
 
 }  // namespace hayward::tools

@@ -14,7 +14,6 @@
 #include "tools/lib/log_copy/backup.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/config/text.h"
-#include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
@@ -44,25 +43,24 @@ std::unique_ptr<recovery::PrivateCopy> receive_copies(RecoverArguments& argument
   auto& copies = arguments.options.copies;
   if (std::erase(copies, "-") == 0) return nullptr;
   if (!arguments.yes && !arguments.dry_run)
-    throw recovery::Stop(exit_usage,
-                         "--from - uses standard input, so the plan cannot be confirmed there. Read the plan with "
-                         "--dry-run, and then repeat the command with --yes");
+    throw Stop(exit_usage,
+               "--from - uses standard input, so the plan cannot be confirmed there. Read the plan with "
+               "--dry-run, and then repeat the command with --yes");
   if (::isatty(STDIN_FILENO) == 1)
-    throw recovery::Stop(exit_usage, "--from -: expected a tar archive on standard input, found a terminal");
+    throw Stop(exit_usage, "--from -: expected a tar archive on standard input, found a terminal");
   auto received = std::make_unique<recovery::PrivateCopy>();
   copies.push_back(recovery::unpack_copies(stdin, received->path()));
   return received;
 }
 
-void recover(RecoverArguments& arguments) {
+int recover(RecoverArguments& arguments) {
   std::vector<std::string> notes;
   const auto properties = read_node_settings(arguments.config, arguments.container, notes);
   const auto settings = check_settings(properties, config::Purpose::storage);
-  if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
   const auto unclean = properties->find("unclean.leader.election.enable");
   arguments.options.unclean_by_default = unclean != properties->end() && config::upper(unclean->second) != "FALSE";
   const auto received = receive_copies(arguments);
-  const auto& directory = settings->log.metadata_dir;
+  const auto& directory = settings.log.metadata_dir;
   auto lock = arguments.dry_run ? std::nullopt : recovery::lock_if_used(directory);
   const std::string& security = arguments.command_config.empty() ? arguments.config : arguments.command_config;
   // The answers of the brokers are final only if no controller runs.
@@ -72,9 +70,9 @@ void recover(RecoverArguments& arguments) {
     if (arguments.dry_run && !begun.quorum_runs) recovery::lock_if_used(directory);  // refuses as the real run would
     return recovery::ask_brokers(brokers, begun.cluster_id, security);
   };
-  recovery::Plan plan = recovery::make_plan(arguments.options, *settings, ask_brokers);
+  recovery::Plan plan = recovery::make_plan(arguments.options, settings, ask_brokers);
   plan.warnings.insert(plan.warnings.end(), notes.begin(), notes.end());
-  if (!arguments.json) recovery::print_plan(plan, *settings);
+  if (!arguments.json) recovery::print_plan(plan, settings);
   std::fflush(stdout);
   if (!arguments.dry_run) {
     if (!arguments.yes) {
@@ -82,7 +80,7 @@ void recover(RecoverArguments& arguments) {
       recovery::check_controllers_stopped(plan, arguments.assumed_down, security);  // the answer may have taken long
     }
     recovery::lock_for_writing(directory, lock);
-    recovery::install(plan, *settings);
+    recovery::install(plan, settings);
   }
   if (arguments.json) std::puts(recovery::plan_json(plan, !arguments.dry_run).c_str());
   else if (plan.quorum_runs)
@@ -90,11 +88,12 @@ void recover(RecoverArguments& arguments) {
         "This was a dry run beside a running quorum. Nothing was changed. A real run needs all controllers stopped.\n");
   else if (arguments.dry_run) terminal::print("This was a dry run. Nothing was changed.\n");
   else terminal::print("Done. {}\n", recovery::next_step(plan));
+  return exit_ok;
 }
 
 }  // namespace
 
-void add_recover(CLI::App& app, Command& chosen) {
+void add_recover(CLI::App& app) {
   auto* command =
       app.add_subcommand("recover", "Rebuild a controller of a lost quorum from the newest copy of the log");
   command->footer(recover_footer);
@@ -128,12 +127,10 @@ void add_recover(CLI::App& app, Command& chosen) {
   command->add_flag("--dry-run", arguments->dry_run,
                     "show the plan, but change nothing; this also works while the quorum runs");
   command->add_flag("--json", arguments->json, "print one JSON object instead of text; needs --yes or --dry-run");
-  command->callback([&chosen, arguments] {
-    chosen = [arguments] { return run_until_stop(arguments->json, [&] { recover(*arguments); }); };
-  });
+  on_run(*command, [arguments] { return recover(*arguments); });
 }
 
-void add_backup(CLI::App& app, Command& chosen) {
+void add_backup(CLI::App& app) {
   auto* command = app.add_subcommand("backup", "Copy the metadata log of a running quorum, Hayward or Java");
   auto options = std::make_shared<recovery::BackupOptions>();
   auto access = std::make_shared<AccessFlags>();
@@ -162,36 +159,27 @@ void add_backup(CLI::App& app, Command& chosen) {
       "copy a log although the controllers show lost metadata or two histories");
   command->add_flag("--dry-run", options->dry_run, "show the plan, but change nothing");
   command->add_flag("--json", options->json, "print a JSON object instead of text; with --follow, one for each leader");
-  command->callback([&chosen, options, access, listener, timeout, cluster_id] {
+  on_run(*command, [options, access, listener, timeout, cluster_id] {
     options->has_cluster_id = cluster_id->count() > 0;
     options->patient = timeout->count() == 0 && !options->dry_run;
-    chosen = [options, access, listener] {
-      return run_until_stop(options->json, [&] {
-        if (options->directory.empty()) throw recovery::Stop(exit_usage, "expected a directory, found an empty name");
-        if (const auto resolved = resolve_access(*access, options->search); !resolved)
-          throw recovery::Stop(exit_usage, resolved.error());
-        const auto http = parse_http_listener("--http-listener", *listener);
-        if (!http) throw recovery::Stop(exit_usage, http.error());
-        options->http = *http;
-        recovery::back_up(*options);
-      });
-    };
+    if (options->directory.empty()) throw Stop(exit_usage, "expected a directory, found an empty name");
+    resolve_access(*access, options->search);
+    options->http = or_stop(parse_http_listener("--http-listener", *listener), exit_usage);
+    recovery::back_up(*options);
+    return exit_ok;
   });
 }
 
-void add_list_replicas(CLI::App& app, Command& chosen) {
+void add_list_replicas(CLI::App& app) {
   auto* command =
       app.add_subcommand("list-replicas", "Print what a stopped broker has on its disks, for `recover --replicas`");
   auto directories = std::make_shared<std::vector<std::string>>();
   command->add_option("directories", *directories, "all of the broker's log.dirs, and its metadata.log.dir")
       ->required();
-  command->callback([&chosen, directories] {
-    chosen = [directories] {
-      return run_until_stop(false, [&] {
-        if (std::fputs(recovery::list_replicas(*directories).c_str(), stdout) < 0 || std::fflush(stdout) != 0)
-          throw recovery::Stop(exit_failed, "cannot write the listing");
-      });
-    };
+  on_run(*command, [directories] {
+    if (std::fputs(recovery::list_replicas(*directories).c_str(), stdout) < 0 || std::fflush(stdout) != 0)
+      throw Stop(exit_failed, "cannot write the listing");
+    return exit_ok;
   });
 }
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <thread>
 #include <utility>
 
 #include "engine/base/prng.h"
@@ -14,6 +13,7 @@
 #include "tools/commands/recovery/confirm_leader.h"
 #include "tools/commands/recovery/install.h"
 #include "tools/lib/base/stop.h"
+#include "tools/lib/base/wait.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/metadata_fetch.h"
@@ -96,11 +96,9 @@ class Refill {
     std::string objection = step();
     if (objection.empty()) return;
     const auto notice = say_if_slow(objection + ". Trying again");
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(options_.timeout_ms);
-    while (!objection.empty()) {
-      if (std::chrono::steady_clock::now() >= deadline) refuse("{}", objection);
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-      objection = step();
+    for (Wait wait(std::chrono::milliseconds(options_.timeout_ms), std::chrono::milliseconds(100)); !objection.empty();
+         objection = step()) {
+      if (!wait.again()) refuse("{}", objection);
     }
   }
 

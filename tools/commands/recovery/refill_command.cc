@@ -46,22 +46,22 @@ void print_refilled(const recovery::Refilled& done, const RefillArguments& argum
   else terminal::print("Done. Start node {}.\n", settings.node.node_id.value);
 }
 
-void refill_voter(RefillArguments& arguments) {
+int refill_voter(RefillArguments& arguments) {
   std::vector<std::string> notes;
   const auto properties = read_node_settings(arguments.config, arguments.container, notes);
   for (const std::string& note : notes) report_error(exit_ok, "warning: " + note);
   const auto settings = check_settings(properties, config::Purpose::storage);
-  if (!settings) throw recovery::Stop(exit_usage, "the settings have errors");
-  auto security = arguments.command_config.empty() ? client_security_from(*properties)
-                                                   : load_client_security(arguments.command_config);
-  if (!security) throw recovery::Stop(exit_usage, security.error());
-  arguments.options.security = std::move(*security);
-  print_refilled(recovery::refill(arguments.options, *settings), arguments, *settings);
+  arguments.options.security =
+      or_stop(arguments.command_config.empty() ? client_security_from(*properties)
+                                               : load_client_security(arguments.command_config),
+              exit_usage);
+  print_refilled(recovery::refill(arguments.options, settings), arguments, settings);
+  return exit_ok;
 }
 
 }  // namespace
 
-void add_refill(CLI::App& quorum, Command& chosen) {
+void add_refill(CLI::App& quorum) {
   auto* command = quorum.add_subcommand(
       "refill", "fill the new disk of a stopped voter from the leader, while the others run (needs kraft.version 0)");
   command->footer(refill_footer);
@@ -83,9 +83,7 @@ void add_refill(CLI::App& quorum, Command& chosen) {
       ->capture_default_str();
   command->add_flag("--dry-run", options.dry_run, "check everything with a copy in TMPDIR, but change nothing");
   command->add_flag("--json", arguments->json, "print one JSON object instead of text");
-  command->callback([&chosen, arguments] {
-    chosen = [arguments] { return run_until_stop(arguments->json, [&] { refill_voter(*arguments); }); };
-  });
+  on_run(*command, [arguments] { return refill_voter(*arguments); });
 }
 
 }  // namespace hayward::tools

@@ -77,14 +77,14 @@ class TarWriter {
   void add_file(const fs::path& name) {
     const std::string path = directory_ / name;
     auto file = FileBytes::open(path);
-    if (!file) throw Stop(exit_failed, fmt::format("{}: cannot open: {}", path, std::strerror(file.error())));
+    if (!file) throw Stop(exit_failed, "{}: cannot open: {}", path, std::strerror(file.error()));
     const auto size = static_cast<std::size_t>(file->size());
     write_header(name, tar_file, size);
     for (std::size_t done = 0; done < size;) {
       const Bytes part = file->at(static_cast<std::int64_t>(done), std::min(size - done, tar_step_bytes));
       if (part.empty())
-        throw Stop(exit_failed, fmt::format("{}: cannot read: {}", path,
-                                            file->error() != 0 ? std::strerror(file->error()) : "it has shrunk"));
+        throw Stop(exit_failed, "{}: cannot read: {}", path,
+                   file->error() != 0 ? std::strerror(file->error()) : "it has shrunk");
       write(part);
       done += part.size();
     }
@@ -98,7 +98,7 @@ class TarWriter {
 
  private:
   [[noreturn]] static void fail_to_write() {
-    throw Stop(exit_failed, fmt::format("cannot write the archive: {}", std::strerror(errno)));
+    throw Stop(exit_failed, "cannot write the archive: {}", std::strerror(errno));
   }
 
   void write(Bytes bytes) {
@@ -147,8 +147,7 @@ class TarReader {
   std::string read_at_most(std::size_t count) {
     std::string bytes(count, '\0');
     bytes.resize(std::fread(bytes.data(), 1, count, in_));
-    if (std::ferror(in_) != 0)
-      throw Stop(exit_failed, fmt::format("cannot read the archive: {}", std::strerror(errno)));
+    if (std::ferror(in_) != 0) throw Stop(exit_failed, "cannot read the archive: {}", std::strerror(errno));
     position_ += bytes.size();
     return bytes;
   }

@@ -1,7 +1,7 @@
 // Admin: all that `hayward replicas` asks of a cluster. KafkaAdmin sends these requests to real brokers, and the tests
 // have a model of a cluster.
 //
-// A call throws Unavailable if a later attempt may succeed, and recovery::Stop if it cannot. A change that ends with
+// A call throws Unavailable if a later attempt may succeed, and Stop if it cannot. A change that ends with
 // Unavailable may have been made or not.
 #pragma once
 
@@ -17,8 +17,6 @@
 #include "tools/lib/base/stop.h"
 
 namespace hayward::tools::replicas {
-
-using recovery::Stop;
 
 struct Unavailable : std::runtime_error {
   using std::runtime_error::runtime_error;

@@ -85,8 +85,7 @@ std::string restored_text(const Broker& broker) {
       (!broker.is_cordoned() && std::ranges::any_of(broker.directories, &Directory::cordoned)))
     return fmt::format("Broker {} has no mark. It keeps the {} of single directories.", id, cordon);
   if (broker.configs.contains(cordon)) {
-    throw Stop(exit_failed,
-               fmt::format("broker {} still shows the cordon that was removed, so its metadata may be behind", id));
+    throw Stop(exit_failed, "broker {} still shows the cordon that was removed, so its metadata may be behind", id);
   }
   return fmt::format("Broker {} has no mark and no cordon.", id);
 }
@@ -97,7 +96,7 @@ void demote(Session& session, NodeId id) {
   const Cluster cluster = session.first_reading(false);
   const Broker* broker = cluster.find(id);
   if (broker == nullptr || broker->state == Broker::State::unregistered)
-    throw Stop(exit_failed, fmt::format("broker {} is not registered", id.value));
+    throw Stop(exit_failed, "broker {} is not registered", id.value);
   Leaderships left = leaderships_of(cluster, id);
   session.json.key("plan")
       .begin_object()
@@ -124,11 +123,10 @@ void demote(Session& session, NodeId id) {
   if (!session.options.dry_run) left = wait_for_handover(session, id, left);
   session.json.key("leaderships").value(left.movable + std::ssize(left.kept));
   if (left.movable > 0) {
-    throw Stop(
-        exit_failed,
-        fmt::format("broker {} has the mark, but still leads {} that another replica could lead. Only a Hayward "
-                    "controller acts on the mark, and Java's ignores it. {} removes it",
-                    id.value, counted(left.movable, "partition"), session.advise(fmt::format("restore {}", id.value))));
+    throw Stop(exit_failed,
+               "broker {} has the mark, but still leads {} that another replica could lead. Only a Hayward "
+               "controller acts on the mark, and Java's ignores it. {} removes it",
+               id.value, counted(left.movable, "partition"), session.advise(fmt::format("restore {}", id.value)));
   }
   session.console.say(
       fmt::format("Broker {} is demoted, and leads {}.", id.value,
@@ -167,8 +165,7 @@ void restore(Session& session, NodeId id) {
   if (is_done && has_cordon) remove_cordon(session, broker);
   if (unknown_cordon) std::rethrow_exception(unknown_cordon);
   if (!broker.configs.contains(cordon) && broker.is_cordoned()) {
-    throw Stop(exit_failed,
-               fmt::format("broker {} stays cordoned, because its settings file cordons it with {}", id.value, cordon));
+    throw Stop(exit_failed, "broker {} stays cordoned, because its settings file cordons it with {}", id.value, cordon);
   }
   if (!is_done) return;
   const auto leaves = [id](const PartitionRef& move) { return contains(move.partition->removing, id); };

@@ -67,8 +67,7 @@ bool Mover::round() {
     return step(session_.admin.read(reading), reading);
   } catch (const Stop& stop) {
     if (had_given_up) {
-      throw Stop(exit_failed,
-                 fmt::format("{}. Throttles may be left; {} removes them", stop.what(), session_.advise("cancel")));
+      throw Stop(exit_failed, "{}. Throttles may be left; {} removes them", stop.what(), session_.advise("cancel"));
     }
     give_up(stop.what());
     return false;

@@ -28,9 +28,10 @@ void check_that_nothing_else_moves(const Session& session, const Cluster& cluste
   }
   for (std::string& line : foreign_throttles(cluster)) found.push_back(std::move(line));
   if (found.empty()) return;
-  throw Stop(exit_failed, fmt::format("another tool has left moves or throttles: {}. {} shows them, and --force starts "
-                                      "beside them. Nothing was changed",
-                                      some_of(found), session.advise("status")));
+  throw Stop(exit_failed,
+             "another tool has left moves or throttles: {}. {} shows them, and --force starts "
+             "beside them. Nothing was changed",
+             some_of(found), session.advise("status"));
 }
 
 std::vector<std::string> topics_of(const Plan& plan) {

@@ -58,26 +58,24 @@ using ReplicasWork = std::function<void(replicas::Session&, ReplicasArguments&)>
 
 int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
   ControllerAccess access;
-  if (const auto resolved = resolve_access({arguments.bootstrap, arguments.command_config}, access, broker_nodes);
-      !resolved)
-    return report_error(exit_usage, resolved.error());
+  resolve_access({arguments.bootstrap, arguments.command_config}, access, broker_nodes);
   const std::string &servers = access.servers, &file = access.command_config;
   const std::vector<std::string> addresses = access.addresses();
   if (!std::ranges::all_of(addresses, is_host_and_port)) {
     const std::string source = access.servers_source == ValueSource::variable ? broker_nodes.variable : file;
-    return report_error(exit_usage, fmt::format("{}: expected host:port[,host:port...], found \"{}\"",
-                                                arguments.bootstrap ? broker_nodes.flag : source, servers));
+    throw Stop(exit_usage, "{}: expected host:port[,host:port...], found \"{}\"",
+               arguments.bootstrap ? broker_nodes.flag : source, servers);
   }
-  const auto of_controllers = arguments.controller_config
-                                  ? load_client_security(*arguments.controller_config, "--controller-config")
-                                  : access.security;
-  if (!of_controllers) return report_error(exit_usage, of_controllers.error());
+  const auto of_controllers =
+      arguments.controller_config
+          ? or_stop(load_client_security(*arguments.controller_config, "--controller-config"), exit_usage)
+          : access.security;
   if (arguments.rate != 0) arguments.options.rate = arguments.rate;
   arguments.options.patience_s = arguments.timeout_ms / 1000.0;
   arguments.options.access_flags = " --bootstrap-server " + as_shell_word(servers) +
                                    (file.empty() ? "" : " --command-config " + as_shell_word(file));
 
-  replicas::KafkaAdmin admin(addresses, access.security, *of_controllers,
+  replicas::KafkaAdmin admin(addresses, access.security, of_controllers,
                              std::min(arguments.timeout_ms, replicas::request_ms));
   replicas::TerminalConsole console(arguments.json, arguments.yes);
   replicas::Session session{admin, console, arguments.options};
@@ -86,7 +84,7 @@ int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
   std::optional<std::string> error;
   try {
     work(session, arguments);
-  } catch (const replicas::Stop& stop) {
+  } catch (const Stop& stop) {
     exit_code = stop.exit_code;
     error = without_secrets(stop.what());
     if (exit_code == exit_unavailable && !arguments.bootstrap)
@@ -101,7 +99,7 @@ int run_replicas(ReplicasArguments& arguments, const ReplicasWork& work) {
 
 class ReplicasCommands {
  public:
-  ReplicasCommands(CLI::App& parent, Command& chosen) : parent_(parent), chosen_(chosen) {}
+  explicit ReplicasCommands(CLI::App& parent) : parent_(parent) {}
 
   CLI::App* add(const char* name, const char* text, const ReplicasWork& work) {
     auto* sub = parent_.add_subcommand(name, text);
@@ -118,9 +116,7 @@ class ReplicasCommands {
         ->capture_default_str();
     sub->add_flag("--json", arguments->json, "print one JSON object instead of text");
     sub->footer("`hayward help replicas` has examples and exit codes.");
-    sub->callback([&chosen = chosen_, arguments = arguments, work] {
-      chosen = [arguments, work] { return run_replicas(*arguments, work); };
-    });
+    on_run(*sub, [arguments = arguments, work] { return run_replicas(*arguments, work); });
     return sub;
   }
 
@@ -187,12 +183,11 @@ class ReplicasCommands {
 
  private:
   CLI::App& parent_;
-  Command& chosen_;
 };
 
 }  // namespace
 
-void add_replicas(CLI::App& app, Command& chosen) {
+void add_replicas(CLI::App& app) {
   using replicas::Session;
   using Kind = replicas::Goal::Kind;
   auto* parent = app.add_subcommand(
@@ -200,7 +195,7 @@ void add_replicas(CLI::App& app, Command& chosen) {
       "Drain, fill or demote a broker, change racks or replication factors, and elect leaders for offline partitions");
   parent->require_subcommand(1);
   parent->footer(replicas_footer);
-  ReplicasCommands commands(*parent, chosen);
+  ReplicasCommands commands(*parent);
   commands.add_brokers(
       commands.add_goal("drain", "move all replicas away from these brokers, and keep new partitions away",
                         Kind::drain),

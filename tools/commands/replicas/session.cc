@@ -33,12 +33,11 @@ void Session::insist_at_controller(NodeId broker, const std::string& keys, const
   try {
     insist(request);
   } catch (const Stop& stop) {
-    throw Stop(
-        exit_failed,
-        fmt::format("broker {0} does not answer, and may keep the config {1}, because {2}. Run the command again "
-                    "when the broker runs, or use `kafka-configs.sh --bootstrap-controller CONTROLLERS --alter "
-                    "--broker {0} --delete-config {1}`",
-                    broker.value, keys, stop.what()));
+    throw Stop(exit_failed,
+               "broker {0} does not answer, and may keep the config {1}, because {2}. Run the command again "
+               "when the broker runs, or use `kafka-configs.sh --bootstrap-controller CONTROLLERS --alter "
+               "--broker {0} --delete-config {1}`",
+               broker.value, keys, stop.what());
   }
 }
 
@@ -71,8 +70,7 @@ void Session::repeat(const std::function<bool()>& round) {
       console.sleep(std::clamp(2 * (console.now_s() - begun), shortest_pause_s, 10.0));
     } catch (const Unavailable& error) {
       if (console.is_interrupted()) {
-        throw Stop(exit_unavailable,
-                   fmt::format("{}. Run the command again, or clean up with {}", error.what(), advise("cancel")));
+        throw Stop(exit_unavailable, "{}. Run the command again, or clean up with {}", error.what(), advise("cancel"));
       }
       if (begun >= next_warning) {
         console.warn(fmt::format("{}. Trying again", error.what()));

@@ -278,7 +278,7 @@ void JavaReader::add_metadata(Report& report, const recovery::BackupOptions& sou
     if (copy_ == nullptr) copy_ = std::make_unique<recovery::PrivateCopy>();
     add_image(report, recovery::Metadata(copy_->fetch(source)).image);
     report.values.cluster_id = report.arena->copy(source.cluster_id);  // the leader has accepted it
-  } catch (const std::runtime_error& error) {                          // recovery::Stop, or an error of std::filesystem
+  } catch (const std::runtime_error& error) {                          // Stop, or an error of std::filesystem
     copy_.reset();                                                     // the next leader may have another history
     report.why_no_metadata = std::string("cannot read the metadata log: ") + error.what();
   }

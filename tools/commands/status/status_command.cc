@@ -96,8 +96,7 @@ int check_status(const StatusOptions& options) {
 }
 
 int run_status(StatusOptions& options) {
-  if (const auto resolved = resolve_access(options.access, options.search); !resolved)
-    return report_error(exit_usage, resolved.error());
+  resolve_access(options.access, options.search);
   if (options.watch) return status::watch(options.search, options.cluster_id, options.interval_ms, options.json);
   if (options.fail_if_offline || options.fail_if_unhealthy || options.waits) return check_status(options);
   auto report = status::StatusReader(options.search, options.cluster_id).read();
@@ -109,7 +108,7 @@ int run_status(StatusOptions& options) {
 
 }  // namespace
 
-void add_status(CLI::App& app, Command& chosen) {
+void add_status(CLI::App& app) {
   auto* command =
       app.add_subcommand("status", "Show the quorum, the brokers, and the partitions that are offline or stop clients");
   command->footer(status_footer);
@@ -136,9 +135,9 @@ void add_status(CLI::App& app, Command& chosen) {
   const auto* wait = add_wait_flag(*command, options->wait,
                                    "the verdict is \"healthy\",\nor with a flag --fail-if-..., until that check passes")
                          ->excludes(watch);
-  command->callback([&chosen, options, wait] {
+  on_run(*command, [options, wait] {
     options->waits = wait->count() > 0;
-    chosen = [options] { return run_status(*options); };
+    return run_status(*options);
   });
 }
 

@@ -22,7 +22,7 @@ bool progress_is_hidden = false;
 
 [[noreturn]] void fail_to(const char* action, const fs::path& path) {
   const char* reason = std::strerror(errno);
-  throw Stop(exit_failed, fmt::format("{}: cannot {}: {}", path.string(), action, reason));
+  throw Stop(exit_failed, "{}: cannot {}: {}", path.string(), action, reason);
 }
 
 // A command that was killed may have created this directory without a sync, and then it is still empty. But it can also

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <optional>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "schemas/messages/describe_quorum_response.h"
+#include "tools/lib/base/wait.h"
 #include "tools/server/monitor/quorum/view.h"
 
 namespace hayward::tools {
@@ -41,15 +41,14 @@ Testimony hear(const std::string& address, const LeaderSearchOptions& options) {
 
 // A replaced leader may not know it yet, but it can commit nothing that it appends from now on.
 bool goes_on_committing(const std::string& address, Epoch epoch, const LeaderSearchOptions& options) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  Wait wait(std::chrono::seconds(5), std::chrono::milliseconds(100));
   std::int64_t first_end = -1;
   do {
     const auto view = hear(address, options).leads;
     if (!view || view->epoch != epoch) return false;
     if (first_end < 0) first_end = view->log_end;
     if (view->high_watermark > first_end) return true;
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  } while (std::chrono::steady_clock::now() < deadline);
+  } while (wait.again());
   return false;
 }
 

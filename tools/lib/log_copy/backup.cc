@@ -26,6 +26,7 @@
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/client/metadata_fetch.h"
+#include "tools/lib/client/quorum.h"
 #include "tools/lib/log_copy/backup_directory.h"
 #include "tools/lib/log_copy/backup_source.h"
 #include "tools/lib/log_copy/copy.h"
@@ -148,7 +149,8 @@ class Backup {
  public:
   explicit Backup(const BackupOptions& options)
       : options_(options),
-        search_(options.search),
+        quorum_(options.search),
+        search_(quorum_.known()),
         files_(options.directory, options.is_temporary),
         directory_(files_.path()),
         copy_(files_.copy()),
@@ -192,7 +194,7 @@ class Backup {
   }
 
   Leader find_source() {
-    auto leader = find_leader(search_);
+    auto leader = quorum_.search();
     if (!leader) not_connected(leader.error());
     const QuorumView& view = leader->view;
     if (leader->told_cluster_id) check_cluster(view.cluster_id);
@@ -200,9 +202,6 @@ class Backup {
     if (!cluster_id_) unavailable("the leader did not tell its cluster id. Add --cluster-id");
     if (metrics_) metrics_->set_cluster_id(*cluster_id_);
     if (view.high_watermark <= 0) unavailable("the leader has not committed anything yet");
-    search_.servers = options_.search.servers;
-    for (const auto& voter : view.voters)
-      if (!voter.address.empty()) search_.servers += "," + voter.address;
     if (!options_.heed_alarms) return std::move(*leader);
     BackupSource source = choose_source(search_, std::move(*leader));
     for (const std::string& alarm : source.alarms) {
@@ -476,7 +475,8 @@ class Backup {
   }
 
   const BackupOptions& options_;
-  LeaderSearchOptions search_;
+  Quorum quorum_;
+  const LeaderSearchOptions& search_;
   BackupDirectory files_;
   const fs::path& directory_;
   const Copy& copy_;

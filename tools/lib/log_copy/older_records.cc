@@ -111,8 +111,8 @@ bool OlderRecords::are_missing_in(const Copy& copy) const {
 
 void OlderRecords::check_size(std::int64_t copied_bytes) const {
   if (copied_bytes <= most_bytes) return;
-  throw Stop(exit_unavailable,
-             fmt::format("they have more than {} MiB. Use --from with a controller's directory", most_bytes >> 20));
+  throw Stop(exit_unavailable, "they have more than {} MiB. Use --from with a controller's directory",
+             most_bytes >> 20);
 }
 
 void add_history_files(Copy& copy, OlderRecords wanted) {

@@ -67,8 +67,8 @@ class Inquiry {
     }
     if (states_.empty()) {
       const std::string subject = asked.empty() ? name_of(question_.broker) : "topic or partition \"" + asked + '"';
-      throw recovery::Stop(exit_usage, fmt::format("there is no {} in the metadata from offset {} to {}", subject,
-                                                   answer_.history_start.value, copy.end.value));
+      throw Stop(exit_usage, "there is no {} in the metadata from offset {} to {}", subject,
+                 answer_.history_start.value, copy.end.value);
     }
     const Image& image = metadata->image;
     if (asked.empty()) examine_broker(image);

@@ -44,11 +44,11 @@ struct Answer {
   std::size_t omitted_config_changes = 0;
 };
 
-// Throws recovery::Stop if the log does not know the subject.
+// Throws Stop if the log does not know the subject.
 Answer answer(const recovery::Copy& copy, const Question& question);
 
 // Whether a broker can be stopped (stop_broker.cc).
-// Reads the metadata of a running quorum, and throws recovery::Stop if that fails. Returns nullopt if `id` is not a
+// Reads the metadata of a running quorum, and throws Stop if that fails. Returns nullopt if `id` is not a
 // registered broker. `min_in_files` is min.insync.replicas from the brokers' own files, or 0 to ask the brokers.
 std::optional<Verdict> may_stop_broker(const recovery::BackupOptions& source, const QuorumView& view, NodeId id,
                                        int min_in_files);

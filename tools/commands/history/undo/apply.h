@@ -9,11 +9,12 @@
 #include <memory>
 
 #include "tools/commands/history/undo/undo.h"
+#include "tools/lib/client/quorum.h"
 #include "tools/lib/log_copy/private_copy.h"
 
 namespace hayward::tools::history {
 
-// The cluster, as an undo sees it. Each function throws recovery::Stop if it gets no answer.
+// The cluster, as an undo sees it. Each function throws Stop if it gets no answer.
 class UndoTarget {
  public:
   using Refusals = std::map<const Restoration*, std::string>;
@@ -50,11 +51,9 @@ class RunningQuorum final : public UndoTarget {
   void pause() override;
 
  private:
-  Leader& leader();
-
   recovery::BackupOptions source_;
   const recovery::PrivateCopy& copy_;
-  std::optional<Leader> leader_;
+  Quorum quorum_;
 };
 
 class Apply {

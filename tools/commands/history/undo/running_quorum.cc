@@ -23,18 +23,6 @@ namespace {
 
 using Refusals = UndoTarget::Refusals;
 
-// The request may or may not have had its effect.
-struct NoAnswer : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
-template <class Response, class Request>
-Response ask(Client& client, const Request& request, std::int16_t version) {
-  auto response = client.call<Response>(request, version);
-  if (!response) throw NoAnswer(response.error());
-  return *response;
-}
-
 // `items` has those of each entry of the request, by the key that `key_of` finds in a result.
 template <class Key>
 Refusals refusals_in(const auto& results, std::map<Key, Group> items, const auto& key_of) {
@@ -45,10 +33,10 @@ Refusals refusals_in(const auto& results, std::map<Key, Group> items, const auto
     if (code == ErrorCode::none || answered.empty()) continue;
     const std::string text =
         fmt::format("the controller answers {} {}", name(code), as_word(result.error_message.value_or("")));
-    if (code == ErrorCode::not_controller || code == ErrorCode::request_timed_out) throw NoAnswer(text);
+    if (code == ErrorCode::not_controller || code == ErrorCode::request_timed_out) throw Stop(exit_unavailable, text);
     for (const Restoration* each : answered.mapped()) refusals[each] = text;
   }
-  if (!items.empty()) throw NoAnswer("the controller has answered only a part of the request");
+  if (!items.empty()) throw Stop(exit_unavailable, "the controller has answered only a part of the request");
   return refusals;
 }
 
@@ -59,7 +47,7 @@ Refusals refusals_in_order(const auto& results, const Group& items) {
   return refusals_in(results, std::move(by_place), [&](const auto&) { return place++; });
 }
 
-Refusals alter_configs(Client& client, const Group& items, bool only_validate) {
+Refusals alter_configs(Quorum& quorum, const Group& items, bool only_validate) {
   std::map<core::ConfigResource, Group> resources;
   for (Restoration* each : items) resources[std::get<ConfigItem>(each->item).resource].push_back(each);
   Arena arena;
@@ -77,14 +65,14 @@ Refusals alter_configs(Client& client, const Group& items, bool only_validate) {
       if (exists(each->value)) config.value = std::get<std::string>(each->value);
     }
   }
-  const auto response = ask<messages::IncrementalAlterConfigsResponse>(client, request, 1);
+  const auto response = quorum.ask<messages::IncrementalAlterConfigsResponse>(request, 1);
   return refusals_in(response.responses, std::move(resources), [](const auto& result) {
     return core::ConfigResource{static_cast<core::ConfigResourceType>(result.resource_type),
                                 std::string(result.resource_name)};
   });
 }
 
-Refusals alter_quotas(Client& client, const Group& items, bool only_validate) {
+Refusals alter_quotas(Quorum& quorum, const Group& items, bool only_validate) {
   std::map<core::QuotaEntity, Group> entities;
   for (Restoration* each : items) entities[std::get<QuotaItem>(each->item).entity].push_back(each);
   Arena arena;
@@ -100,7 +88,7 @@ Refusals alter_quotas(Client& client, const Group& items, bool only_validate) {
                           {std::get<QuotaItem>(each->item).key, quota != nullptr ? *quota : 0, quota == nullptr});
     }
   }
-  const auto response = ask<messages::AlterClientQuotasResponse>(client, request, 1);
+  const auto response = quorum.ask<messages::AlterClientQuotasResponse>(request, 1);
   return refusals_in(response.entries, std::move(entities), [](const auto& result) {
     core::QuotaEntity entity;
     for (const auto& part : result.entity)
@@ -118,65 +106,49 @@ void add_acls(auto& entries, const Group& items, Arena& arena) {
   }
 }
 
-Refusals send_once(Client& client, const Group& items, bool only_validate) {
-  if (std::holds_alternative<ConfigItem>(items.front()->item)) return alter_configs(client, items, only_validate);
-  if (std::holds_alternative<QuotaItem>(items.front()->item)) return alter_quotas(client, items, only_validate);
+Refusals send_once(Quorum& quorum, const Group& items, bool only_validate) {
+  if (std::holds_alternative<ConfigItem>(items.front()->item)) return alter_configs(quorum, items, only_validate);
+  if (std::holds_alternative<QuotaItem>(items.front()->item)) return alter_quotas(quorum, items, only_validate);
   HAYWARD_ASSERT(!only_validate, "a request for ACLs always has its effect");
   Arena arena;
   if (exists(items.front()->value)) {
     messages::CreateAclsRequest request;
     add_acls(request.creations, items, arena);
-    return refusals_in_order(ask<messages::CreateAclsResponse>(client, request, 3).results, items);
+    return refusals_in_order(quorum.ask<messages::CreateAclsResponse>(request, 3).results, items);
   }
   messages::DeleteAclsRequest request;
   add_acls(request.filters, items, arena);
-  return refusals_in_order(ask<messages::DeleteAclsResponse>(client, request, 3).filter_results, items);
+  return refusals_in_order(quorum.ask<messages::DeleteAclsResponse>(request, 3).filter_results, items);
 }
 
 }  // namespace
 
 RunningQuorum::RunningQuorum(recovery::BackupOptions source, const recovery::PrivateCopy& copy,
                              const std::string& cluster_id)
-    : source_(std::move(source)), copy_(copy) {
+    : source_(std::move(source)), copy_(copy), quorum_(source_.search, cluster_id) {
   source_.cluster_id = cluster_id;
   source_.older_records = {};
   source_.search.probe = false;
 }
 
-Leader& RunningQuorum::leader() {
-  if (leader_) return *leader_;
-  auto found = find_leader(source_.search);
-  if (!found) throw recovery::Stop(exit_unavailable, found.error().line);
-  if (found->told_cluster_id && found->view.cluster_id != source_.cluster_id)
-    recovery::refuse("{}: expected the cluster id {}, found {}", found->address, source_.cluster_id,
-                     found->view.cluster_id);
-  // The user may have named only the voter that fails next.
-  for (const auto& voter : found->view.voters) {
-    if (!voter.address.empty() && std::ranges::count(source_.search.addresses(), voter.address) == 0)
-      source_.search.servers += "," + voter.address;
-  }
-  found->client.set_timeout(source_.search.timeout_ms);
-  return leader_.emplace(std::move(*found));
-}
-
 std::int64_t RunningQuorum::clock_lead_ms() {
   const std::int64_t before_ms = ring::system_wall_ms();
-  leader_.reset();
-  const std::int64_t leaders_ms = std::max<std::int64_t>(leader().view.now_ms, 0);
+  quorum_.forget_leader();
+  const std::int64_t leaders_ms = std::max<std::int64_t>(quorum_.leader().view.now_ms, 0);
   return leaders_ms - std::clamp(leaders_ms, before_ms, std::max(before_ms, ring::system_wall_ms()));
 }
 
-void RunningQuorum::announce() { announce_cluster(source_.search, source_.cluster_id, leader().address); }
+void RunningQuorum::announce() { announce_cluster(source_.search, source_.cluster_id, quorum_.leader().address); }
 
 bool RunningQuorum::may_allow_everyone() {
   constexpr std::string_view any_key = "node.id";  // it shows that the controller tells its settings
   const std::array<std::string_view, 2> keys{"allow.everyone.if.no.acl.found", any_key};
-  const std::string id = std::to_string(leader().view.leader.value);
+  const std::string id = std::to_string(quorum_.leader().view.leader.value);
   Arena arena;
   messages::DescribeConfigsRequest request;
   request.resources.push_back(arena, {static_cast<std::int8_t>(core::ConfigResourceType::broker), id,
                                       Array(std::span<const std::string_view>(keys))});
-  const auto response = leader().client.call<messages::DescribeConfigsResponse>(request, 4);
+  const auto response = try_step([&] { return quorum_.ask<messages::DescribeConfigsResponse>(request, 4); });
   if (!response || response->results.size() != 1) return true;
   const auto& configs = response->results[0].configs;
   return configs.empty() ||
@@ -184,24 +156,15 @@ bool RunningQuorum::may_allow_everyone() {
 }
 
 std::unique_ptr<recovery::Metadata> RunningQuorum::read() {
-  leader_.reset();  // the user can take longer than an idle connection or a leader lasts
+  quorum_.forget_leader();  // the user can take longer than an idle connection or a leader lasts
+  source_.search.servers = quorum_.known().servers;
   return std::make_unique<recovery::Metadata>(copy_.fetch(source_));
 }
 
 Refusals RunningQuorum::send(const Group& items, bool only_validate) {
-  using Clock = std::chrono::steady_clock;
-  std::optional<Clock::time_point>
-      deadline;  // it counts from the first failure, because a silent leader takes the whole timeout
-  while (true) {
-    try {
-      return send_once(leader().client, items, only_validate);
-    } catch (const NoAnswer& error) {
-      leader_.reset();
-      if (!deadline) deadline = Clock::now() + std::chrono::milliseconds(source_.search.timeout_ms);
-      if (Clock::now() > *deadline) throw recovery::Stop(exit_unavailable, error.what());
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    }
-  }
+  Refusals refusals;
+  quorum_.repeat([&] { refusals = send_once(quorum_, items, only_validate); });
+  return refusals;
 }
 
 // An idle broker learns of a commit with its next fetch, which waits for half a second at most.

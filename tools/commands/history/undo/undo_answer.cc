@@ -23,9 +23,10 @@ std::string same_range(const Window& window, const Reach& reach) {
 void stop_if_harmful(const UndoPlan& plan, const std::string& repeat) {
   const std::int64_t harmful = plan.count(Restoration::State::harmful);
   if (harmful == 0) return;
-  throw recovery::Stop(exit_failed, fmt::format("{} not undone, because brokers could then delete records. If they may "
-                                                "do so, {}, and add --accept-data-loss",
-                                                counted(harmful, "item is", "items are"), repeat));
+  throw Stop(exit_failed,
+             "{} not undone, because brokers could then delete records. If they may "
+             "do so, {}, and add --accept-data-loss",
+             counted(harmful, "item is", "items are"), repeat);
 }
 
 class UndoAnswer final : public Answer {
@@ -36,7 +37,7 @@ class UndoAnswer final : public Answer {
     const bool reads_the_present = question_.applying != nullptr && !question_.is_live;
     Undo& undo = undo_.emplace(question_.filter, reads_the_present || question_.window.until.is_set());
     const Reach reach = walk(undo);
-    if (const auto doubt = doubt_about_times(question_, reach)) throw recovery::Stop(exit_usage, "the " + *doubt);
+    if (const auto doubt = doubt_about_times(question_, reach)) throw Stop(exit_usage, "the " + *doubt);
     if (reads_the_present) metadata_ = question_.applying->target.read();
     UndoPlan plan = undo.plan(*metadata_);
     plan.loss.accepts_data_loss = question_.accepts_data_loss;
@@ -109,17 +110,16 @@ class UndoAnswer final : public Answer {
   void stop_if_script_is_partial(const Reach& reach, const UndoPlan& plan) const {
     stop_if_harmful(plan, how_to_repeat(reach));
     if (plan.count(Restoration::State::held_back) > 0)
-      throw recovery::Stop(exit_failed,
-                           "the commands do not undo all items. Remove the causes that are named, or use --apply");
+      throw Stop(exit_failed, "the commands do not undo all items. Remove the causes that are named, or use --apply");
     stop_if_start_is_missing(reach);
   }
 
   void stop_if_start_is_missing(const Reach& reach) const {
     if (reach.covers(question_.window.since)) return;
-    throw recovery::Stop(exit_failed,
-                         "the log lacks the start of the range. If the directory of another controller or a broker "
-                         "has it, add --from, and " +
-                             how_to_repeat(reach));
+    throw Stop(exit_failed,
+               "the log lacks the start of the range. If the directory of another controller or a broker "
+               "has it, add --from, and " +
+                   how_to_repeat(reach));
   }
 
   void print_plan(const Reach& reach, UndoPlan& plan, const Group& ordered) {
@@ -165,15 +165,14 @@ class UndoAnswer final : public Answer {
     if (has_work) confirm();
     try {
       if (has_work) steps.carry_out();
-    } catch (const recovery::Stop& stop) {
+    } catch (const Stop& stop) {
       print_result(plan, was_planned);
-      throw recovery::Stop(stop.exit_code,
-                           fmt::format("{}. A request without an answer may still take effect. To finish the undo, {}",
-                                       stop.what(), advice));
+      throw Stop(stop.exit_code, "{}. A request without an answer may still take effect. To finish the undo, {}",
+                 stop.what(), advice);
     }
     print_result(plan, was_planned);
     if (!steps.is_complete())
-      throw recovery::Stop(exit_failed, "some items are not undone. Remove the causes that are named, and " + advice);
+      throw Stop(exit_failed, "some items are not undone. Remove the causes that are named, and " + advice);
     stop_if_start_is_missing(reach);
     stop_if_harmful(plan, advice);
     if (!question_.json) return;

@@ -23,10 +23,10 @@ std::vector<PartitionRef> offline_partitions(const Cluster& cluster, const Selec
   const std::set<std::int32_t> indexes(selection.partitions.begin(), selection.partitions.end());
   for (const std::string& name : names) {
     const Topic* topic = cluster.find(name);
-    if (topic == nullptr) throw Stop(exit_failed, fmt::format("the topic \"{}\" does not exist", name));
+    if (topic == nullptr) throw Stop(exit_failed, "the topic \"{}\" does not exist", name);
     for (const std::int32_t index : indexes) {
       if (topic->find(PartitionIndex{index}) == nullptr)
-        throw Stop(exit_failed, fmt::format("the partition {}-{} does not exist", name, index));
+        throw Stop(exit_failed, "the partition {}-{} does not exist", name, index);
     }
   }
   std::vector<PartitionRef> offline;

@@ -165,8 +165,8 @@ Client KafkaAdmin::connect_to_controller() {
   if (!leader->told_cluster_id)
     throw Stop(exit_failed, leader->address + " does not name its cluster, which needs the right Alter");
   if (leader->view.cluster_id != reader_.cluster_id()) {
-    throw Stop(exit_failed, fmt::format("{}: expected the cluster {}, found {}", leader->address, reader_.cluster_id(),
-                                        leader->view.cluster_id));
+    throw Stop(exit_failed, "{}: expected the cluster {}, found {}", leader->address, reader_.cluster_id(),
+               leader->view.cluster_id);
   }
   leader->client.set_timeout(search.timeout_ms);
   return std::move(leader->client);

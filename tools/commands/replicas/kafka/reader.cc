@@ -7,7 +7,6 @@
 #include <chrono>
 #include <set>
 #include <span>
-#include <thread>
 
 #include "engine/base/address_of.h"
 #include "engine/core/broker_alias.h"
@@ -15,6 +14,7 @@
 #include "schemas/messages/describe_cluster_request.h"
 #include "schemas/messages/describe_cluster_response.h"
 #include "schemas/messages/describe_quorum_response.h"
+#include "tools/lib/base/wait.h"
 #include "tools/server/config/text.h"
 #include "tools/server/monitor/quorum/view.h"
 
@@ -144,11 +144,9 @@ ClusterReader::Observers ClusterReader::wait_until_current() {
       if (is_recent || node.id == view.leader) observers.fetching.push_back(node.id);
     }
   }
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(request_ms);
+  Wait wait(std::chrono::milliseconds{request_ms}, std::chrono::milliseconds(10));
   while (connection.applied_end() < log.high_watermark) {
-    if (std::chrono::steady_clock::now() > deadline)
-      throw Unavailable(connection.address() + " is behind the metadata log of the controllers");
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    if (!wait.again()) throw Unavailable(connection.address() + " is behind the metadata log of the controllers");
   }
   return observers;
 }

@@ -256,7 +256,7 @@ class Incident final : public Cluster, public UndoTarget {
   std::unique_ptr<recovery::Metadata> read() override { return std::make_unique<recovery::Metadata>(log.copy()); }
   void pause() override {}
   Refusals send(const Group& items, bool only_validate) override {
-    if (!only_validate && requests_left-- == 0) throw recovery::Stop(exit_unavailable, "no leader");
+    if (!only_validate && requests_left-- == 0) throw Stop(exit_unavailable, "no leader");
     largest_request = std::max(largest_request, items.size());
     const bool refuses_all = prng.chance(refusals_in_ten, 10);
     std::set<core::ConfigResource> refused;

@@ -20,10 +20,9 @@ TEST(ReadController, AdvertisedListenersReplaceListenersWithTheSameName) {
                                                  "\nadvertised.listeners=SECURE://outside:9094"
                                                  "\ncontroller.listener.names=controller, SECURE\n";
   const auto voter = read_controller((folder / "server.properties").string());
-  ASSERT_TRUE(voter.has_value()) << voter.error();
-  ASSERT_EQ(voter->endpoints.size(), 2u);
-  EXPECT_EQ(voter->endpoints[0].host, "h");
-  EXPECT_EQ(voter->endpoints[1].host, "outside");
+  ASSERT_EQ(voter.endpoints.size(), 2u);
+  EXPECT_EQ(voter.endpoints[0].host, "h");
+  EXPECT_EQ(voter.endpoints[1].host, "outside");
 }
 
 }  // namespace

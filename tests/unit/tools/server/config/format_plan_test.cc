@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "tools/commands/format/plan.h"
+#include "tools/lib/base/stop.h"
 
 namespace hayward::tools {
 namespace {
@@ -30,34 +31,32 @@ FormatArguments standalone() {
 }
 
 std::string fault(const FormatArguments& a, const config::ServerConfig& c = configuration()) {
-  const auto plan = plan_format(a, c, fresh);
-  return plan ? "" : plan.error();
+  const auto plan = try_step([&] { return plan_format(a, c, fresh); });
+  return plan ? "" : plan.error().what();
 }
 
 TEST(FormatPlan, AStandaloneQuorumGetsTheFeaturesOfTheLatestRelease) {
   const auto plan = plan_format(standalone(), configuration(), fresh);
-  ASSERT_TRUE(plan.has_value()) << plan.error();
   const std::map<std::string, std::int16_t> expected{{"eligible.leader.replicas.version", 1},
                                                      {"group.version", 1},
                                                      {"metadata.version", 33},
                                                      {"share.version", 2},
                                                      {"streams.version", 1},
                                                      {"transaction.version", 2}};
-  EXPECT_EQ(plan->features, expected);
-  EXPECT_EQ(plan->kraft_version, 1);
-  ASSERT_EQ(plan->voters.size(), 1u);
-  EXPECT_EQ(plan->voters[0].directory, fresh);
-  EXPECT_EQ(plan->voters[0].endpoints[0].port, 9093);
-  EXPECT_EQ(plan->bootstrap_records().size(), 6u);
+  EXPECT_EQ(plan.features, expected);
+  EXPECT_EQ(plan.kraft_version, 1);
+  ASSERT_EQ(plan.voters.size(), 1u);
+  EXPECT_EQ(plan.voters[0].directory, fresh);
+  EXPECT_EQ(plan.voters[0].endpoints[0].port, 9093);
+  EXPECT_EQ(plan.bootstrap_records().size(), 6u);
 }
 
 TEST(FormatPlan, AnOlderReleaseHasItsOwnDefaults) {
   auto a = standalone();
   a.release_version = "3.9";
   const auto plan = plan_format(a, configuration(), fresh);
-  ASSERT_TRUE(plan.has_value()) << plan.error();
   const std::map<std::string, std::int16_t> expected{{"metadata.version", 21}};
-  EXPECT_EQ(plan->features, expected);
+  EXPECT_EQ(plan.features, expected);
 }
 
 TEST(FormatPlan, InitialControllersBecomeVoters) {
@@ -65,11 +64,10 @@ TEST(FormatPlan, InitialControllersBecomeVoters) {
   a.cluster_id = "cluster";
   a.initial_controllers = "3001@b:9093:AAAAAAAAAAAAAAAAAAACLQ,3000@a:9093:AAAAAAAAAAAAAAAAAAABLQ";
   const auto plan = plan_format(a, configuration(), fresh);
-  ASSERT_TRUE(plan.has_value()) << plan.error();
-  ASSERT_EQ(plan->voters.size(), 2u);
-  EXPECT_EQ(plan->voters[0].id, NodeId{3000});
-  EXPECT_EQ(plan->metadata_directory_id.to_string(), "AAAAAAAAAAAAAAAAAAABLQ");
-  EXPECT_EQ(plan->voters[1].endpoints[0].listener, "CONTROLLER");
+  ASSERT_EQ(plan.voters.size(), 2u);
+  EXPECT_EQ(plan.voters[0].id, NodeId{3000});
+  EXPECT_EQ(plan.metadata_directory_id.to_string(), "AAAAAAAAAAAAAAAAAAABLQ");
+  EXPECT_EQ(plan.voters[1].endpoints[0].listener, "CONTROLLER");
   a.initial_controllers = "3000@a:9093:AAAAAAAAAAAAAAAAAAABLQ,3000@b:9093:AAAAAAAAAAAAAAAAAAACLQ";
   EXPECT_NE(fault(a).find("once"), std::string::npos);
   a.initial_controllers = "3000@a:9093";
@@ -149,15 +147,12 @@ TEST(FormatPlan, UnknownFeaturesAndLevelsAreRefused) {
 TEST(Scram, ScramKeysMatchTheExampleOfRfc7677) {
   // RFC 7677's example: user "user", password "pencil", 4096 iterations.
   const auto c = parse_scram("SCRAM-SHA-256=[name=user,password=pencil,iterations=4096,salt=W22ZaJ0SNY7soEsUEjb6gQ==]");
-  ASSERT_TRUE(c.has_value()) << c.error();
   const std::string stored = "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=";
   const std::string server = "wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=";
   const auto again = parse_scram("SCRAM-SHA-256=[name=x,saltedpassword=" + stored + ",salt=" + server + "]");
-  ASSERT_TRUE(again.has_value()) << again.error();
-  EXPECT_EQ(again->salt, c->server_key) << "base64 of the RFC's server key";
+  EXPECT_EQ(again.salt, c.server_key) << "base64 of the RFC's server key";
   const auto keys = parse_scram("SCRAM-SHA-256=[name=x,password=p,salt=" + stored + "]");
-  ASSERT_TRUE(keys.has_value());
-  EXPECT_EQ(keys->salt, c->stored_key) << "base64 of the RFC's stored key";
+  EXPECT_EQ(keys.salt, c.stored_key) << "base64 of the RFC's stored key";
 }
 
 TEST(Scram, InvalidScramOptionsAreRefused) {
@@ -165,7 +160,7 @@ TEST(Scram, InvalidScramOptionsAreRefused) {
                           "SCRAM-SHA-256=[name=a]", "SCRAM-SHA-256=[name=a,password=b,iterations=100]",
                           "SCRAM-SHA-256=[name=a,saltedpassword=AAAA]", "SCRAM-SHA-256=[name=a,password=b,salt=?]",
                           "SCRAM-SHA-256=[name=a,password=b,color=red]"})
-    EXPECT_FALSE(parse_scram(bad).has_value()) << bad;
+    EXPECT_THROW(parse_scram(bad), Stop) << bad;
   auto old = standalone();
   old.release_version = "3.4";
   old.scram = {"SCRAM-SHA-256=[name=a,password=b]"};
