@@ -2,8 +2,10 @@
 // Owner: engine/base; pure functions. Runs on any shard.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "schemas/runtime/bytes.h"
 
@@ -36,6 +38,15 @@ inline std::string upper(std::string_view text) {
   std::string out(text);
   for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   return out;
+}
+
+// Writes a list, where `text_of` returns the text of one item. The engine does not use fmt, so it has no fmt::join.
+template <class Items, class TextOf = std::identity>
+std::string joined(const Items& items, std::string_view separator = ", ", const TextOf& text_of = {}) {
+  std::string text;
+  std::string_view before;
+  for (const auto& item : items) text.append(std::exchange(before, separator)).append(text_of(item));
+  return text;
 }
 
 inline Buffer to_buffer(std::string_view text) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/base/text.h"
 #include "engine/host/ring/wall_clock.h"
 #include "schemas/messages/sasl_authenticate_request.h"
 #include "schemas/messages/sasl_authenticate_response.h"
@@ -58,11 +59,8 @@ void ClientLogin::receive_handshake(Bytes body) {
   Reader reader(body);
   if (!decode(reader, login_version, arena, response)) return events_.ended("malformed SaslHandshake response");
   if (response.error_code != ErrorCode::none) {
-    std::string enabled;
-    for (const std::string_view name : response.mechanisms)
-      enabled += (enabled.empty() ? "" : ", ") + std::string(name);
-    return events_.ended("the controller does not accept " + std::string(mechanism_->name()) + ", only [" + enabled +
-                         "]");
+    return events_.ended("the controller does not accept " + std::string(mechanism_->name()) + ", only [" +
+                         joined(response.mechanisms) + "]");
   }
   has_chosen_ = true;
   step({});

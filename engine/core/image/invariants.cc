@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "engine/base/counted.h"
+#include "engine/base/text.h"
 
 namespace hayward::core {
 namespace {
@@ -12,9 +13,7 @@ namespace {
 using Broken = std::optional<std::string>;
 
 std::string text(std::span<const NodeId> nodes) {
-  std::string out = "[";
-  for (NodeId node : nodes) out += (out.size() > 1 ? ", " : "") + std::to_string(node.value);
-  return out + "]";
+  return "[" + joined(nodes, ", ", [](NodeId node) { return std::to_string(node.value); }) + "]";
 }
 
 std::string place(const Topic& topic, const Partition& partition) {

@@ -38,7 +38,7 @@ void check_bitnami_variables(bool container, Findings& findings) {
   }
   if (names.empty()) return;
   std::ranges::sort(names);
-  const std::string text = "Hayward does not read Bitnami's variables " + config::joined(names) +
+  const std::string text = "Hayward does not read Bitnami's variables " + joined(names) +
                            ". Use the file that Bitnami's script writes from them, or, for Hayward's image, remove "
                            "CFG_ from their names";
   if (container) findings.problem(exit_usage, "environment", text);

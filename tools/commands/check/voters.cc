@@ -1,6 +1,7 @@
 // Logs in to the other voters as this node would, and asks the leader whether the quorum can spare this node now.
 #include <fmt/format.h>
 
+#include "engine/base/text.h"
 #include "tools/commands/check/check.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/find_leader.h"
@@ -43,7 +44,7 @@ std::expected<ErrorCode, std::string> log_in(const std::string& address, const C
 void check_quorum(const LeaderSearchOptions& search, NodeId self, const std::string& cluster_id, Findings& findings) {
   auto leader = find_leader(search);
   if (!leader)
-    return findings.problem(exit_unavailable, "quorum", config::joined(config::split_list(leader.error().line, '\n')));
+    return findings.problem(exit_unavailable, "quorum", joined(config::split_list(leader.error().line, '\n')));
   QuorumView& view = leader->view;
   if (!cluster_id.empty() && !view.cluster_id.empty() && view.cluster_id != cluster_id) {
     return findings.problem(exit_usage, "quorum",
@@ -91,7 +92,7 @@ void check_voters(const config::ServerConfig& settings, const Stored& stored, co
     if (answer && *answer != ErrorCode::cluster_authorization_failed) usable.push_back(address);
   }
   LeaderSearchOptions search;
-  search.servers = config::joined(usable.empty() ? others : usable);
+  search.servers = joined(usable.empty() ? others : usable);
   if (usable.empty()) {
     const std::string command = search.advise("quorum may-stop", std::to_string(settings.node.node_id.value));
     return findings.problem(

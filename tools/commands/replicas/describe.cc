@@ -9,6 +9,7 @@
 #include <map>
 
 #include "engine/base/counted.h"
+#include "engine/base/text.h"
 #include "tools/commands/replicas/plan/pace.h"
 #include "tools/server/monitor/topics/phrases.h"
 
@@ -246,9 +247,7 @@ std::string obstacles_text(const std::vector<Obstacle>& obstacles, const Goal& g
     else if (!is_of_topic) of_kind.push_back(each.name());
     else if (of_kind.empty() || of_kind.back() != each.topic->name) of_kind.push_back(each.topic->name);
   }
-  std::string text;
-  for (const auto& [kind, of_kind] : names) text += (text.empty() ? "" : "; ") + explain(kind, some_of(of_kind), goal);
-  return text;
+  return joined(names, "; ", [&](const auto& each) { return explain(each.first, some_of(each.second), goal); });
 }
 
 OpenBrokers open_brokers(const Cluster& cluster, const Goal& goal) {

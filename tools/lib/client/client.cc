@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "engine/base/text.h"
 #include "engine/host/ring/wall_clock.h"
 #include "schemas/messages/api_keys.h"
 #include "schemas/messages/api_versions_request.h"
@@ -67,11 +68,8 @@ std::expected<void, ClientError> Client::log_in(const std::string& host) {
   const auto offered = send<messages::SaslHandshakeResponse>(handshake, 1);
   if (!offered) return std::unexpected(ClientError{offered.error(), is_refused()});
   if (offered->error_code == ErrorCode::illegal_sasl_state) return refused_login("the listener needs no login");
-  if (offered->error_code != ErrorCode::none) {
-    std::string names;
-    for (const auto& name : offered->mechanisms) names += (names.empty() ? "" : ", ") + std::string(name);
-    return refused_login("the listener has only " + names);
-  }
+  if (offered->error_code != ErrorCode::none)
+    return refused_login("the listener has only " + joined(offered->mechanisms));
   // The turn begins only after the handshake, so that a silent server does not delay the logins at others.
   LoginGate& gate = *security_.gate;
   const LoginGate::Turn turn = gate.wait_for_turn(std::chrono::steady_clock::now());

@@ -116,9 +116,7 @@ std::string controllers_in(const Properties& properties) {
   for (const char* key : {"controller.quorum.voters", "controller.quorum.bootstrap.servers"})
     for (const std::string& item : config::distinct_items(settings.text(key)))
       list += (list.empty() ? "" : ",") + item.substr(item.find('@') + 1);
-  std::string distinct;
-  for (const std::string& address : split_addresses(list)) distinct += (distinct.empty() ? "" : ",") + address;
-  return distinct;
+  return joined(split_addresses(list), ",");
 }
 
 }  // namespace

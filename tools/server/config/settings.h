@@ -37,11 +37,4 @@ class Settings {
   const Properties& properties_;
 };
 
-// Joins names to a text such as "a, b".
-inline std::string joined(const std::vector<std::string>& names) {
-  std::string text;
-  for (const auto& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text;
-}
-
 }  // namespace hayward::config

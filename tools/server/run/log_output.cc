@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "engine/base/text.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/settings.h"
 
@@ -44,7 +45,7 @@ std::string what_falls_silent(const Log4jSetup& setup, bool has_jvm) {
   return "server.log, controller.log, state-change.log, kafka-authorizer.log, kafka-request.log and the GC log" +
          (setup.folder.empty() ? "" : " in " + setup.folder) +
          " get no more lines, and the levels and appenders of log4j" +
-         (setup.settings.empty() ? "" : " (" + config::joined(setup.settings) + ")") + " have no effect. ";
+         (setup.settings.empty() ? "" : " (" + joined(setup.settings) + ")") + " have no effect. ";
 }
 
 }  // namespace

@@ -79,7 +79,7 @@ std::string reason_for_codes(const core::Acl& acl) {
   return fmt::format(
       "Hayward cannot interpret its {}, so this rule {}. Delete it as a super user, or keep this node on Kafka's own "
       "controller",
-      core::join_list(parts, " and "), core::denies(acl) ? "denies whatever fits its other parts" : "allows nothing");
+      joined(parts, " and "), core::denies(acl) ? "denies whatever fits its other parts" : "allows nothing");
 }
 
 // Hayward resolves no host name from the log, because that can take seconds.

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "engine/base/text.h"
 #include "engine/core/control/configs/broker_configs.h"
 #include "engine/core/control/configs/own_configs.h"
 #include "engine/core/control/configs/resource_checks.h"
@@ -79,7 +80,7 @@ std::string change_list(ConfigOperation operation, std::string_view present, std
   std::erase(entries, "");
   if (operation == ConfigOperation::append) append_entries(entries, change);
   else subtract_entries(entries, change);
-  return join_list(entries, ",");
+  return joined(entries, ",");
 }
 
 std::expected<NewValue, ApiError> new_value(const ConfigResource& resource, std::string_view key,

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/base/text.h"
+
 namespace hayward::core {
 namespace {
 
@@ -24,10 +26,7 @@ bool is_throttled_replica(std::string_view entry) {
 }
 
 bool is_throttled_list(const std::vector<std::string_view>& entries) {
-  if (std::all_of(entries.begin(), entries.end(), is_throttled_replica)) return true;
-  std::string joined;
-  for (auto entry : entries) joined += entry;
-  return joined == "*";
+  return std::ranges::all_of(entries, is_throttled_replica) || joined(entries, "") == "*";
 }
 
 void remove_duplicates(std::vector<std::string_view>& entries) {
@@ -107,7 +106,7 @@ std::optional<std::string> check_number(const ConfigKey& key, double number, std
 
 std::optional<std::string> check_string(const ConfigKey& key, std::string_view text) {
   if (key.check.kind == ConfigCheck::Kind::one_of && !contains(key.check.allowed, text)) {
-    return invalid_value(key, text, "String must be one of: " + join_list(split_list(key.check.allowed), ", "));
+    return invalid_value(key, text, "String must be one of: " + joined(split_list(key.check.allowed)));
   }
   if (key.check.kind == ConfigCheck::Kind::offset_reset && !is_offset_reset(text)) {
     std::string reason = "Invalid value `";
@@ -121,7 +120,7 @@ std::optional<std::string> check_string(const ConfigKey& key, std::string_view t
 std::optional<std::string> check_list(const ConfigKey& key, std::vector<std::string_view>& entries) {
   const ConfigCheck::Kind kind = key.check.kind;
   if (kind == ConfigCheck::Kind::throttled_replicas && !is_throttled_list(entries)) {
-    return invalid_value(key, "[" + join_list(entries, ", ") + "]",
+    return invalid_value(key, "[" + joined(entries) + "]",
                          std::string(key.name) +
                              " must be the literal '*' or a list of replicas in the following format: "
                              "[partitionId]:[brokerId],[partitionId]:[brokerId],...");
@@ -131,7 +130,7 @@ std::optional<std::string> check_list(const ConfigKey& key, std::vector<std::str
   for (const std::string_view entry : entries) {
     if (entry.empty()) return "Configuration '" + std::string(key.name) + "' values must not be empty.";
     if (kind == ConfigCheck::Kind::list_of && !contains(key.check.allowed, entry)) {
-      return invalid_value(key, entry, "String must be one of: " + join_list(split_list(key.check.allowed), ", "));
+      return invalid_value(key, entry, "String must be one of: " + joined(split_list(key.check.allowed)));
     }
   }
   return std::nullopt;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "engine/base/parse_double.h"
+#include "engine/base/text.h"
 #include "engine/core/control/configs/config_checks.h"
 
 namespace hayward::core {
@@ -46,7 +47,7 @@ CanonicalText canonical_boolean(const ConfigKey& key, std::string_view raw) {
 CanonicalText canonical_list(const ConfigKey& key, std::string_view raw) {
   auto entries = split_list(raw);
   if (auto error = check_list(key, entries)) return std::unexpected(std::move(*error));
-  return join_list(entries, ",");
+  return joined(entries, ",");
 }
 
 }  // namespace
@@ -85,15 +86,6 @@ std::vector<std::string_view> split_list(std::string_view text) {
     if (comma == std::string_view::npos) return entries;
     text.remove_prefix(comma + 1);
   }
-}
-
-std::string join_list(const std::vector<std::string_view>& entries, std::string_view separator) {
-  std::string joined;
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (i > 0) joined += separator;
-    joined += entries[i];
-  }
-  return joined;
 }
 
 std::string format_double(double value) {

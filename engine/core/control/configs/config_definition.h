@@ -105,8 +105,6 @@ const ConfigKey* find_key(std::span<const ConfigKey> sorted, std::string_view na
 
 // Splits a list value at its commas and trims the entries. An empty text is an empty list.
 std::vector<std::string_view> split_list(std::string_view text);
-// Joins the entries with `separator`.
-std::string join_list(const std::vector<std::string_view>& entries, std::string_view separator);
 // Formats a double like Double.toString() in Java: 0.5, 1.0E-5.
 std::string format_double(double value);
 

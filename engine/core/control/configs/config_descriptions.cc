@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/base/text.h"
 #include "engine/core/control/configs/client_metrics_configs.h"
 #include "engine/core/control/configs/group_configs.h"
 #include "engine/core/control/configs/old_topic_configs.h"
@@ -22,7 +23,7 @@ std::string canonical_or_raw(ConfigType type, std::string_view value) {
     std::vector<std::string_view> distinct;
     for (const std::string_view entry : split_list(value))
       if (seen.insert(entry).second) distinct.push_back(entry);
-    return join_list(distinct, ",");
+    return joined(distinct, ",");
   }
   return canonical_value({"", type, {}}, value).value_or(std::string(value));
 }

@@ -16,6 +16,7 @@ constexpr auto group_keys = std::to_array<ConfigKey>({
 
 constexpr auto group_defaults = std::to_array<DefaultFromBroker>({
 #define BROKER_KEY(name, broker_key, factor) {name, broker_key, factor},
+#include "engine/base/text.h"
 #include "engine/core/control/configs/group_config_keys.inc"
 });
 
@@ -87,7 +88,7 @@ std::optional<std::string> check_assignor(const ConfigMap& proposed, const Broke
     if (entry != built_in) entry = "<the name that a class gives itself>";
   }
   return "streams.assignor.name '" + std::string(name) +
-         "' is not a registered task assignor. Registered assignors are: [" + join_list(entries, ", ") + "].";
+         "' is not a registered task assignor. Registered assignors are: [" + joined(entries) + "].";
 }
 
 std::optional<std::string> check_session(const std::string& group_type, const ConfigMap& proposed,

@@ -25,8 +25,7 @@ std::string why_name_is_unknown(std::string_view name) {
   if (resembles_mark(name))
     return "a mark has the id of one broker at the end of its name, as in hayward.drain.3=true or "
            "hayward.demote.3=true";
-  std::string known;
-  for (const std::string_view key : topic_rule_keys) known.append(known.empty() ? "" : ", ").append(key);
+  const std::string known = joined(topic_rule_keys);
   // It has no "s." at its end, so that it also finds the misspelt hayward.topic.protected.
   if (name.starts_with("hayward.topic")) return "Hayward has no such setting, only " + known;
   return "Hayward reads its other settings only from the controller's server.properties. At run time, it takes " +

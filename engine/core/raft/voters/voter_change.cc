@@ -1,6 +1,8 @@
 // See voter_change.h.
 #include "engine/core/raft/voters/voter_change.h"
 
+#include "engine/base/text.h"
+
 namespace hayward::core::raft {
 
 VoterChangeCheck check_voter_change(const StateView& view, std::string_view verb) {
@@ -43,9 +45,8 @@ std::string key_text(const ReplicaKey& key) {
 }
 
 std::string keys_text(const VoterSet& voters) {
-  std::string text;
-  for (const Voter& voter : voters.all()) text += (text.empty() ? "" : ", ") + key_text({voter.id, voter.directory});
-  return "[" + text + "]";
+  return "[" + joined(voters.all(), ", ", [](const Voter& voter) { return key_text({voter.id, voter.directory}); }) +
+         "]";
 }
 
 }  // namespace hayward::core::raft

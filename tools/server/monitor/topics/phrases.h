@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/base/text.h"
 #include "schemas/runtime/ids.h"
 
 namespace hayward::tools {
@@ -28,9 +29,7 @@ inline std::string enumeration(std::vector<std::string> names, std::size_t total
 }
 
 inline std::string joined_ids(std::span<const NodeId> ids, std::string_view separator) {
-  std::string text;
-  for (const NodeId id : ids) text.append(text.empty() ? "" : separator).append(std::to_string(id.value));
-  return text;
+  return joined(ids, separator, [](NodeId id) { return std::to_string(id.value); });
 }
 inline std::string ids_or_none(std::span<const NodeId> ids) { return ids.empty() ? "none" : joined_ids(ids, ","); }
 

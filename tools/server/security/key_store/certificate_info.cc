@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 
+#include "engine/base/text.h"
 #include "net/tls/subject_name.h"
 
 namespace hayward::key_store {
@@ -34,12 +35,6 @@ std::set<std::string> host_names(const X509* certificate) {
   return result;
 }
 
-std::string joined(const std::set<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return "[" + text + "]";
-}
-
 std::optional<std::string> why_no_successor(const X509* old_certificate, const X509* new_certificate,
                                             const config::TlsSettings& settings) {
   const std::string old_subject = net::tls::subject_name(old_certificate);
@@ -51,8 +46,8 @@ std::optional<std::string> why_no_successor(const X509* old_certificate, const X
   const auto old_names = host_names(old_certificate);
   const auto new_names = host_names(new_certificate);
   if (!settings.allow_san_changes && !std::ranges::includes(new_names, old_names)) {
-    return "Keystore SubjectAltNames do not match: existing={SAN=" + joined(old_names) +
-           "}, new={SAN=" + joined(new_names) + "} (ssl.allow.san.changes=true allows it)";
+    return "Keystore SubjectAltNames do not match: existing={SAN=[" + joined(old_names) + "]}, new={SAN=[" +
+           joined(new_names) + "]} (ssl.allow.san.changes=true allows it)";
   }
   return std::nullopt;
 }

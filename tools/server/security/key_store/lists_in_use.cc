@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "engine/base/text.h"
 #include "net/tls/subject_name.h"
 #include "tools/server/config/settings.h"
 #include "tools/server/security/key_store/certificate_info.h"
@@ -105,7 +106,7 @@ void note_trusted_certificates(const RevocationLists& lists, const net::tls::Ide
     without_list.resize(most_names);
   }
   if (without_list.empty()) return;
-  notes.push_back("there is no revocation list of the trusted authorities " + config::joined(without_list) +
+  notes.push_back("there is no revocation list of the trusted authorities " + joined(without_list) +
                   ", so the certificates that they have signed are refused. Add their lists to " + list_file);
 }
 
