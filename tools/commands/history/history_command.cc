@@ -42,7 +42,7 @@ std::optional<std::int64_t> time_of(const char* flag, const std::optional<std::s
     }
     throw Stop(
         exit_usage,
-        R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". Add the zone to a time near a change of the clocks. Offsets have {}-offset)",
+        R"({}: expected a time like 2h, "yesterday 14:00" or "2026-03-01 14:30 UTC", found "{}". A date such as 03/01/2026 can be read in two ways, and so can a time without a zone near a change of the clocks. Offsets have {}-offset)",
         flag, *text, flag);
   }
   return time_ms;
