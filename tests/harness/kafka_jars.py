@@ -90,7 +90,7 @@ def harness(version: str) -> pathlib.Path:
 
 
 def archive(version: str) -> pathlib.Path:
-    """The path of an archive from which Java loads Kafka's classes faster (CDS). prepare.py makes it for DEFAULT_VERSION."""
+    """The path of an archive from which Java loads Kafka's classes faster (CDS). prepare.py makes it for OLDEST and DEFAULT_VERSION."""
     return lib(version).parent / "classes.jsa"
 
 

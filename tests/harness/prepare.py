@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Downloads the releases of Kafka that the tests use, and makes an archive of Kafka's classes. With the archive, a Java
+"""Downloads the releases of Kafka that the tests use, and makes archives of Kafka's classes. With an archive, a Java
 process starts in half the time. tests/run.py runs this during the first build. Tests also run without it."""
 import argparse
 import pathlib
@@ -24,7 +24,7 @@ def make_archive(jvm):
             "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
             "controller.quorum.bootstrap.servers": f"127.0.0.1:{controller}", "client.bootstrap.servers": f"127.0.0.1:{broker}"})
         jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", config, "--standalone")
-        command = kafka_jars.java("ManyBrokers", config, options=[f"-XX:ArchiveClassesAtExit={archive}"])
+        command = kafka_jars.java("ManyBrokers", config, version=jvm.version, options=[f"-XX:ArchiveClassesAtExit={archive}"])
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
             lines = []
             while not any(line.startswith(("works: ", "fails: ")) for line in lines[-1:]):
@@ -38,12 +38,14 @@ def make_archive(jvm):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--newest", action="store_true", help="download only the newest release")
-    for release in [kafka_jars.DEFAULT_VERSION] if parser.parse_args().newest else [kafka_jars.OLDEST, *kafka_jars.RELEASES]:
+    releases = [kafka_jars.DEFAULT_VERSION] if parser.parse_args().newest else [kafka_jars.OLDEST, *kafka_jars.RELEASES]
+    for release in releases:
         kafka_jars.lib(release)
-    jvm = Jvm()
-    if not kafka_jars.has_archive(jvm.version):
-        make_archive(jvm)
-    jvm.stop()
+    for release in {releases[0], releases[-1]}:  # the others start too rarely to pay for an archive
+        jvm = Jvm(release)
+        if not kafka_jars.has_archive(release):
+            make_archive(jvm)
+        jvm.stop()
 
 
 if __name__ == "__main__":
