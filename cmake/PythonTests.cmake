@@ -2,7 +2,7 @@
 hayward_add_test(house_rules LABELS tidy all long COMMAND ${HAYWARD_PYTHON} tests/tidy/tidy.py)
 hayward_add_test(linters LABELS tidy all long COMMAND ${HAYWARD_PYTHON} tests/tidy/linters.py)
 hayward_add_test(clang-tidy LABELS unit all long COMMAND ${HAYWARD_PYTHON} tests/tidy/linters.py --clang-tidy "${PROJECT_BINARY_DIR}"
-  PROPERTIES PROCESSORS 2)
+  ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1 PROPERTIES PROCESSORS 2)  # it is faster with huge pages
 
 # Tests with Kafka mostly wait, so tools/test.sh gives them six slots on two cores. An ordinary test takes two, and a busy one three.
 function(hayward_add_interop name)
@@ -15,8 +15,9 @@ set(pytest pytest -q -rs --color=no -p no:cacheprovider)
 set(folders tests/compatibility tests/conformance tests/interop tests/differential tests/runner)
 set(parallel -n auto --dist loadfile)
 hayward_add_interop(pytest.quick FORMS quick MODULE ${pytest} ${parallel} -m quick ${folders})
+# pytest-xdist would begin with the files that have the most cases, and so end with the drill. tests/conftest.py has a better order.
 # Unlike an option, the variable also reaches the tests that run pytest themselves.
-hayward_add_interop(pytest.all FORMS all MODULE ${pytest} ${parallel} --durations=20 ${folders}
+hayward_add_interop(pytest.all FORMS all MODULE ${pytest} ${parallel} --no-loadscope-reorder --durations=20 ${folders}
   PROPERTIES TIMEOUT 7200 ENVIRONMENT_MODIFICATION "PYTEST_ADDOPTS=string_append: -m 'not slow'")
 hayward_add_interop(pytest.chosen MODULE ${pytest} --continue-on-collection-errors "--chosen=${PROJECT_BINARY_DIR}/chosen-tests.json" tests
   PROPERTIES TIMEOUT 43200)

@@ -15,6 +15,9 @@ from tests.harness import jvm as jvm_module  # noqa: E402
 from tests.harness import children, kafka_jars, processes, stalls  # noqa: E402
 from tests.harness.cluster import Cluster  # noqa: E402
 
+# The longest files are in tests/interop/systems. If a run ended with one of them, the other workers would be idle for minutes.
+LAST_FOLDERS = ("tests/interop/kafka/", "tests/runner/", "tests/interop/standalone/")
+CPU_BEFORE = pytest.StashKey[float]()
 _left_out = []
 
 
@@ -40,6 +43,7 @@ def pytest_collection_modifyitems(config, items):
         items[:] = [item for item in items if not item.get_closest_marker("long")]
     for item in items:  # The runner reads these properties in the JUnit report.
         item.user_properties += [("may_skip", marker.args[0]) for marker in item.iter_markers("may_skip")]
+    items.sort(key=lambda item: [item.nodeid.startswith(folder) for folder in reversed(LAST_FOLDERS)])
     shard, shards = map(int, config.getoption("--shard").split("/"))
     items[:] = items[shard - 1::shards]
     if seed := config.getoption("--shuffle"):
@@ -61,11 +65,19 @@ def pytest_configure(config):
     let_children_get_signals()
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_setup(item):
+    item.stash[CPU_BEFORE] = children.cpu_seconds()
+    return (yield)
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
     """Fails the test if a process has ended unasked. Adds the end of each process's log to the report of a failed test."""
     while stalls.excuses:
         item.user_properties.append(("repeated", stalls.excuses.pop(0)))
+    if call.when == "teardown":
+        item.user_properties.append(("cpu_seconds", f"{children.cpu_seconds() - item.stash[CPU_BEFORE]:.2f}"))
     report = (yield).get_result()
     if ends := children.take_unasked_ends():
         if report.failed:

@@ -98,6 +98,16 @@ def pids_of_hayward():
     return [child.pid for child in list(_unjudged) if child.server_log or child.names_hayward()]
 
 
+def cpu_seconds() -> float:
+    """The CPU time of this process and its children, including those that still run, such as a JVM that many tests share."""
+    ticks = 0
+    for child in list(_unjudged):
+        if child.returncode is None:
+            with contextlib.suppress(OSError), open(f"/proc/{child.pid}/stat") as stat:
+                ticks += sum(map(int, stat.read().rpartition(")")[2].split()[11:15]))
+    return sum(os.times()[:4]) + ticks / os.sysconf("SC_CLK_TCK")
+
+
 def take_unasked_ends():
     """Describes the ends since the last call that nobody has asked for. The text is empty if there are none."""
     ended = [child for child in list(_unjudged) if child.poll() is not None]
