@@ -11,6 +11,7 @@ The long form takes hours. So it records the commit at which each test has passe
 The exit code is 1 after a failure or an interruption, and 3 if nothing has failed, but tests are still missing.
 
 examples:
+  tools/test.sh --changed main                    the tests for what this branch has changed
   tools/test.sh LeaseTable                        all tests with this text in their name
   tools/test.sh tests/interop/kafka/quorum -x     a folder of Python tests, until the first failure
   HAYWARD_SEED=7 tools/test.sh test_sim_quorum    one seed of a simulator
@@ -33,7 +34,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
 
 from tests.harness.kafka_jars import cache_dir  # noqa: E402
-from tests.runner import ctest, names  # noqa: E402
+from tests.runner import changes, ctest, names  # noqa: E402
 from tests.runner.commands import Commands, duration, show_status  # noqa: E402
 from tests.runner.ctest import ROOT, STAGES  # noqa: E402
 from tests.runner.record import LongRecord, Repeat, load_repeats, present_commit, save_repeats, variables_of_this_run  # noqa: E402
@@ -47,6 +48,8 @@ def parse_arguments():
     parser = argparse.ArgumentParser(prog="tools/test.sh", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help="run only the C++ and Python tests whose names contain one of these texts")
     parser.add_argument("--all", action="store_true", help="run all stages, as CI does")
+    parser.add_argument("--changed", nargs="?", const="HEAD", metavar="REV",
+                        help="run the tests of --all for the changes since REV (default: HEAD); the sanitizers only with --all or --only")
     parser.add_argument("--only", choices=STAGES, action="append", help="run this stage only, as in --all or --long (may be repeated)")
     parser.add_argument("--long", action="store_true", help="the long form: every test, more seeds, longer loads and fuzzing")
     parser.add_argument("--minutes", type=float, default=math.inf, metavar="N", help="stop after this time")
@@ -60,6 +63,8 @@ def parse_arguments():
     arguments = parser.parse_intermixed_args()
     if arguments.failed and (arguments.names or arguments.all or arguments.only or arguments.long):
         parser.error("--failed chooses the tests itself, so it cannot be combined with names, --all, --only or --long")
+    if arguments.changed and (arguments.names or arguments.long or arguments.failed):
+        parser.error("--changed chooses the tests itself, so it cannot be combined with names, --long or --failed")
     if (arguments.missing or arguments.again) and (not arguments.long or arguments.names or arguments.only):
         parser.error("--missing and --again are about the whole record, so they need --long, and cannot be combined with names or --only")
     if arguments.first and (not arguments.long or arguments.names):
@@ -85,6 +90,8 @@ class Run:
         self.results, self.problems, self.summary, self.is_unfinished = [], [], [], False
         self.repeats, self.record = load_repeats(FAILED_TESTS), None
         self.selection, self.variables, self.task, self.times_before = None, {}, None, os.times()
+        self.changed = changes.changed_since(arguments.changed) if arguments.changed else []
+        self.form = "long" if arguments.long else "all" if arguments.all or arguments.only or arguments.changed else "quick"
 
     def stop(self, problem):
         if not self.task.cancelling():
@@ -119,7 +126,8 @@ class Run:
             os.environ.update(GTEST_FAIL_FAST="1", PYTEST_ADDOPTS=os.environ.get("PYTEST_ADDOPTS", "") + " -x")
         if form != "quick":
             install_all_packages()
-        self.selection = selection = Selection.of(form, await self.list_tests(form, stages), wanted)
+        tests = await self.list_tests(form, stages)
+        self.selection = selection = Selection.for_changes(tests, self.changed) if self.changed else Selection.of(form, tests, wanted)
         tests, self.record = selection.whole, None
         for name in self.arguments.first:
             if not any(names.contains(test.title, name) for test in tests):
@@ -163,8 +171,7 @@ class Run:
 
     async def main(self):
         arguments, loop = self.arguments, asyncio.get_running_loop()
-        form = "long" if arguments.long else "all" if arguments.all or arguments.only else "quick"
-        stages = arguments.only or (STAGES[:3] if form == "quick" else STAGES)
+        form, stages = self.form, arguments.only or (STAGES if arguments.all or arguments.long else STAGES[:3])
         self.task = asyncio.create_task(self.repeat_failures() if arguments.failed else self.test(form, stages, arguments.names))
         for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGHUP):  # the commands have process groups of their own
             loop.add_signal_handler(number, self.stop, "The run was interrupted.")
@@ -186,18 +193,21 @@ class Run:
         failed += len(self.commands.failed_steps)
         self.problems += [f"FAILED {title}" for title in self.commands.failed_steps]
         repeated = [f"  {result.test.title}: {line}" for result in self.results for line in result.repeated]
+        for line in self.commands.costs.summary() if self.form != "quick" and not self.arguments.names else ():
+            print(line)
         print(f"It took {duration(seconds)} minutes; {CORES} cores were busy for {cpu_seconds / CORES / seconds:.0%} of this time "
               f"({cpu_seconds / 60:.1f} minutes of CPU).", f"Failures that were repeated or excused: {len(repeated)}", *repeated, sep="\n")
         print(*self.summary, *self.problems, f"{passed} passed, {failed} failed, {skipped} skipped", sep="\n")
         if self.is_unfinished and not self.problems:
             return EXIT_NOT_COMPLETE
-        return 1 if self.problems or not (passed or self.summary) else 0
+        return 1 if self.problems or not (passed or self.summary or self.changed) else 0
 
 
 def main():
     run = Run(parse_arguments())
-    if run.arguments.failed and not run.repeats:
-        print("No test has failed.\n0 passed, 0 failed, 0 skipped")
+    if run.arguments.failed and not run.repeats or run.arguments.changed and not run.changed:
+        print("No test has failed." if run.arguments.failed else f"Nothing has changed since {run.arguments.changed}.")
+        print("0 passed, 0 failed, 0 skipped")
         return 0
     with tempfile.TemporaryDirectory() as folder:  # a GoogleTest program that crashes does not remove its files
         os.environ["TEST_TMPDIR"] = folder

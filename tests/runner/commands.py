@@ -12,12 +12,14 @@ import time
 from collections.abc import Callable
 
 from tests.runner import ctest
+from tests.runner.costs import TIMED, Costs
 from tests.runner.ctest import ROOT, Test
 from tests.runner.reports import STOPPED, Result, result_of
 
 CLEAN_UP_SECONDS = 20  # the time that a stopped command has to end by itself
 PROGRESS_SECONDS = 60  # without a terminal, a line says this often what is running
 MOST_DETAILS = 100_000  # characters of a failed test's output; its log has the rest
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}  # with them, the compilers need less CPU time
 PROGRESS = re.compile(r"\[ *(\d+/\d+|\d+%)\]")  # as ninja and pytest print it
 # the output of ninja, CMake, and passing cases of GoogleTest
 NOISE = re.compile(r"^(\[\d+/\d+\]|--) .*\n|^\[ RUN      \] .*\n(?:(?!\[ RUN      \] ).*\n)*?\[       OK \] .*\n|^\[(?:-{10}|={10})\].*\n\n?", re.M)
@@ -59,16 +61,18 @@ class Commands:
         self.steps: dict[str, list[str]] = {}
         self.outputs: list[ctest.Output] = []
         self.failed_steps: list[str] = []
+        self.costs = Costs()
         logs.mkdir(parents=True, exist_ok=True)
 
     async def step(self, title: str, command: list[object], is_idle: bool = False) -> bool:
         """A command that is no test, such as a build."""
         begun, lines = time.monotonic(), self.steps.setdefault(title, [])
         try:
-            is_ok = await run(command, lambda line: lines.append(line + "\n"), is_idle)
+            is_ok = await run([TIMED, *command], lambda line: lines.append(line + "\n"), is_idle, **HUGE_PAGES)
         finally:
             del self.steps[title]
         self.failed_steps += [] if is_ok else [title]
+        self.costs.add_step(title, "".join(lines))
         self.show("ok" if is_ok else "FAILED", title, time.monotonic() - begun, "", "".join(lines))
         return is_ok
 
@@ -92,6 +96,7 @@ class Commands:
 
     def judge(self, test: Test, status: str, seconds: float, output: str) -> None:
         result = result_of(test, status, output)
+        self.costs.add_test(result, output)
         counts = {"passed": result.passed, "failed": result.failures, "skipped": result.skipped}
         facts = ", ".join(f"{len(cases)} {what}" for what, cases in counts.items() if cases)
         if status == STOPPED:  # pytest prints its failures at its end, when CTest is gone

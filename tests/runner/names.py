@@ -7,10 +7,12 @@ import pathlib
 import re
 import subprocess
 import sys
+from collections.abc import Sequence
 
 from tests.runner.ctest import ROOT, Test
 
 DEFINITION = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+),\s*(\w+)\s*\)")
+NO_TESTS = 5  # the exit code of pytest
 PYTEST = (sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--color=no")
 
 
@@ -88,9 +90,10 @@ def googletest_filter(chosen: set[str], cases: list[str]) -> str:
     return ":".join(pattern for of_suite in patterns for pattern in of_suite)
 
 
-def python_cases(*options: str) -> list[str]:
+def python_cases(*options: str, paths: Sequence[str] = ("tests",)) -> list[str]:
     """A file that cannot be imported stands for its cases."""
-    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *options, "tests"], cwd=ROOT, capture_output=True, text=True)
-    if not (cases := re.findall(r"^tests/\S+\.py::.*$", listed.stdout, re.M)):
+    listed = subprocess.run([*PYTEST, "-rE", "--collect-only", *options, *paths], cwd=ROOT, capture_output=True, text=True)
+    cases = re.findall(r"^tests/\S+\.py::.*$", listed.stdout, re.M) + re.findall(r"^ERROR (tests/\S+)", listed.stdout, re.M)
+    if not cases and listed.returncode != NO_TESTS:
         sys.exit(f"pytest cannot list the tests:\n{listed.stdout}{listed.stderr}")
-    return cases + re.findall(r"^ERROR (tests/\S+)", listed.stdout, re.M)
+    return cases

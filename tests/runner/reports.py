@@ -1,4 +1,5 @@
 """Counts the cases of a test from its JUnit report, and decides which skips are expected."""
+import collections
 import dataclasses
 import os
 import pathlib
@@ -30,6 +31,7 @@ class Result:
     skipped: dict[str, str] = dataclasses.field(default_factory=dict)  # with their reasons
     repeated: list[str] = dataclasses.field(default_factory=list)  # the failures that a test has repeated or excused
     is_complete: bool = True  # false after a stop or an unexpected skip
+    cpu_seconds: collections.Counter[str] = dataclasses.field(default_factory=collections.Counter)  # of each Python file
 
     def name_of(self, case: ElementTree.Element) -> str:
         group, name = case.get("classname", ""), case.get("name", "")
@@ -55,6 +57,8 @@ class Result:
             else:
                 self.passed.append(name)
             self.repeated += [f"{name}{inner}: {line}" for line in values_of(case, "repeated")]
+            for seconds in () if outer else values_of(case, "cpu_seconds"):
+                self.cpu_seconds[name.partition("::")[0]] += float(seconds)
             for nested in values_of(case, "nested_report"):
                 self.count(pathlib.Path(nested), name)
 

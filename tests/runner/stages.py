@@ -7,7 +7,7 @@ import pathlib
 import shutil
 import sys
 
-from tests.runner import ctest, names
+from tests.runner import changes, ctest, names
 from tests.runner.commands import Commands
 from tests.runner.ctest import ROOT, Test
 
@@ -56,6 +56,20 @@ class Selection:
             selection.searched += runner if selection.python_cases else []
         return selection
 
+    @staticmethod
+    def for_changes(tests: list[Test], changed: list[str]) -> "Selection":
+        """The linters always run. clang-tidy does not, because it needs the whole build."""
+        own = [test for test in tests if "all" in test.labels and test.stage != "interop" and test.name != "clang-tidy"]
+        programs = changes.programs(changed, [test for test in own if test.stage != "tidy"])
+        selection = Selection("all", [test for test in own if test.stage == "tidy"] + programs)
+        runner = [test for test in tests if test.name == "pytest.chosen"]
+        if runner and (files := changes.python_files(changed)):
+            selection.python_cases = names.python_cases("-m", "not slow", paths=sorted(files))
+            selection.searched += runner if selection.python_cases else []
+        if any(path.startswith("tests/kafka_suite/") for path in changed):
+            selection.whole += [test for test in tests if test.name == "kafka_suite"]
+        return selection
+
     def choose(self, cases: list[str]) -> set[str]:
         matches = {text: names.matching(text, cases) for text in self.texts}
         self.found.update(text for text in matches if matches[text])
@@ -92,10 +106,15 @@ class Stages:
             await self.test(folder, "real_time")
 
     async def fill_idle_time(self, release: pathlib.Path, others: list[pathlib.Path]) -> None:
-        for folder in others:
-            await self.build(folder, is_idle=True)
-        for folder in release, *others:
+        """A build or a run of CTest ends with one long job. So the tests of one build run beside the next build, which uses the other core."""
+        async def test_after(before: asyncio.Task[None], folder: pathlib.Path) -> None:
+            await before
             await self.test(folder, "idle")
+        async with asyncio.TaskGroup() as group:
+            tested = group.create_task(self.test(release, "idle"))
+            for folder in others:
+                await self.build(folder, is_idle=True)
+                tested = group.create_task(test_after(tested, folder))
 
     async def download(self) -> None:
         command = [sys.executable, "-m", "tests.harness.prepare", *([] if self.needs_more else ["--newest"])]
@@ -123,6 +142,8 @@ class Stages:
         await self.commands.tests(whole, **options)
         if kind == "interop" and searched:
             (folder / "chosen-tests.json").write_text(json.dumps(self.selection.python_cases))
+            if len({case.partition("::")[0] for case in self.selection.python_cases}) > CORES:
+                options["PYTEST_ADDOPTS"] = os.environ.get("PYTEST_ADDOPTS", "") + " -n auto --dist loadfile"
             await self.commands.tests(searched, **options)
         elif searched:
             programs = {test.program for test in searched}

@@ -3,6 +3,7 @@ the real runner, CMake functions and pytest settings."""
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -12,7 +13,7 @@ import pytest
 
 from tests.harness.children import Child
 from tests.harness.processes import ROOT, wait_until
-from tests.runner import commands, record
+from tests.runner import commands, record, stages
 
 pytestmark = pytest.mark.quick
 COPIED = ("setup.cfg", "cmake", "tests/__init__.py", "tests/run.py", "tests/conftest.py", "tests/harness", "tests/runner")
@@ -32,6 +33,7 @@ add_subdirectory(tests)
 add_subdirectory(conformance)
 add_executable(test_example example.cc)
 target_link_libraries(test_example gtest gtest_main)
+target_include_directories(test_example PRIVATE ..)
 hayward_add_googletest(test_example)
 hayward_add_test(sleeper LABELS unit long real_time COMMAND sh sleeper.sh)
 include(PythonTests)
@@ -39,7 +41,10 @@ get_property(programs GLOBAL PROPERTY HAYWARD_PROGRAMS)
 file(GENERATE OUTPUT programs.txt CONTENT "${programs}")
 """,
     "sleeper.sh": """test -z "$SLEEP" || sh -c 'echo $$ > child.new; mv child.new child; exec sleep 600'\n""",
+    ".gitignore": "build\nhome\n.venv\n__pycache__\n",
+    "tests/example.h": '#include "tests/lease.h"\n',
     "tests/example.cc": """#include <gtest/gtest.h>
+#include "tests/example.h"
 bool is_set(const char* name) { return std::getenv(name) != nullptr; }
 TEST(Lease, Ends) { std::puts("a line of a passing test"); }
 TEST(Lease, EndsLate) {
@@ -71,8 +76,15 @@ def test_long(): pass
     "tests/soak/test_soak.py": "def test_soak(): pass\n",
     **dict.fromkeys(("bench/CMakeLists.txt", "tests/conformance/CMakeLists.txt", "tests/compatibility/empty", "tests/differential/empty",
                      "tests/kafka_suite/all.txt", "tests/kafka_suite/__main__.py", "tests/harness/prepare.py", "tests/tidy/tidy.py",
-                     "tests/tidy/linters.py"), ""),
+                     "tests/tidy/linters.py", "tests/lease.h"), ""),
     "tools/install_dependencies.sh": "#!/bin/sh\n"}
+BUSY_CHILD = """import atexit, subprocess, sys
+def test_busy():
+    work = "import time\\nwhile time.process_time() < 2: pass\\nprint(flush=True)\\ninput()"
+    child = subprocess.Popen([sys.executable, "-c", work], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    atexit.register(child.communicate, b"\\n")
+    child.stdout.readline()
+"""
 
 
 class Project:
@@ -149,6 +161,43 @@ def test_forms_and_names_select_their_tests(project, arguments, expected):
     assert project.last_line(*arguments, CI="true") == expected
 
 
+def test_the_summary_has_the_cpu_time_of_stages_and_files_with_that_of_running_children(project):
+    (project.folder / "tests/interop/test_broken.py").write_text(BUSY_CHILD)
+    seconds = {name: int(number) for number, name in re.findall(r"^ +(\d+) s  (.+)", project.run(0, "--only", "interop", "--only", "unit"), re.M)}
+    assert seconds["interop"] >= seconds["tests/interop/test_broken.py"] >= 2 > seconds["tests/interop/test_values.py"]
+    assert {"build: build", "unit", "unit: test_example"} <= seconds.keys()
+
+
+def test_a_change_selects_the_tests_that_it_can_affect(project, request):
+    request.addfinalizer(project.commit)  # the other tests expect a clean tree, whatever files they add
+    request.addfinalizer(lambda: subprocess.run(["git", "read-tree", "--empty"], cwd=project.folder, check=True))
+
+    def after_changing(*paths):
+        subprocess.run(["git", "add", "-A"], cwd=project.folder, check=True)
+        project.commit()
+        for path in paths:
+            with open(project.folder / path, "a") as file:
+                file.write("\n")
+        return project.last_line("--changed")
+    assert after_changing() == "0 passed, 0 failed, 0 skipped"
+    assert after_changing("tests/unused.h") == "2 passed, 0 failed, 0 skipped", "only the linters run"
+    assert after_changing("tests/lease.h") == "8 passed, 0 failed, 1 skipped"
+    assert after_changing("tests/conftest.py") == "6 passed, 0 failed, 1 skipped"
+    assert after_changing("tests/interop/test_kubelet.py") == "2 passed, 0 failed, 0 skipped", "it has only tests of the long form"
+    assert "git cannot list the changes" in project.run(1, "--changed", "no-such-branch")
+
+
+def test_several_chosen_files_run_at_the_same_time(project):
+    files = [project.folder / f"tests/interop/test_worker_{number}.py" for number in range(stages.CORES + 1)]
+    for file in files:
+        file.write_text("def test_worker(worker_id): assert worker_id != 'master'\n")
+    try:
+        assert project.last_line("test_worker") == f"{len(files)} passed, 0 failed, 0 skipped"
+    finally:
+        for file in files:
+            file.unlink()
+
+
 def test_a_name_that_selects_nothing_is_reported_and_builds_nothing(project):
     output = project.run(1, "Snapshot")
     assert "No test has 'Snapshot' in its name." in output and "build:" not in output
@@ -172,6 +221,7 @@ def test_only_a_failure_has_details_and_the_summary_has_its_command_and_the_repe
 def test_a_crash_names_its_case_and_loses_no_earlier_failure(project):
     output = project.run(1, "--only", "unit", "test_example", BUG="1", CRASH="1")
     assert [command.split()[-1] for command in commands_in(output)] == ["test_example:Lease.EndsLate", "test_example:Log.Crashes"]
+    assert "has ended its program (Subprocess aborted)" in output
     assert output.endswith("2 passed, 2 failed, 0 skipped\n")
 
 
