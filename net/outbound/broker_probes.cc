@@ -42,7 +42,7 @@ class BrokerProbes::Attempt {
             owner.port_, [](void* self) { static_cast<Attempt*>(self)->on_timeout(); }, this),
         socket_(owner.port_, owner.unused_metrics_,
                 {.opened = [this] { ask(); },
-                 .received = [this](Buffer& text) { judge(text); },
+                 .received = [this](Bytes text) { return judge(text); },
                  .failed = [](int) {},
                  .closed = [this] { end(); }}) {}
 
@@ -70,10 +70,11 @@ class BrokerProbes::Attempt {
     socket_.send(has_tls(probe_.listener) ? owner_.tls_hello(probe_.listener.host)
                                           : request_frame(id, "hayward-probe", {}));
   }
-  void judge(Bytes text) {
-    if (text.size() < judged_bytes) return;
+  std::size_t judge(Bytes text) {
+    if (text.size() < judged_bytes) return 0;
     if (is_answer_of_broker(probe_.listener, text)) owner_.answered_({probe_.broker});
     close();
+    return text.size();
   }
   void on_timeout() { socket_.is_closed() ? end() : close(); }
   void end() {

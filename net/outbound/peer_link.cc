@@ -92,7 +92,7 @@ PeerLink::PeerLink(ring::Port& port, Resolver& resolver, const PeersConfig& conf
           port, [](void* owner) { static_cast<PeerLink*>(owner)->on_timeout(); }, this),
       socket_(port, *config.metrics,
               {.opened = [this] { log_in(); },
-               .received = [this](Buffer& text) { take_frames(text); },
+               .received = [this](Bytes text) { return take_frames(text); },
                .failed =
                    [this](int error) {
                      if (state_ == State::open) was_closed_by_peer_ = error == 0;
@@ -230,14 +230,16 @@ void PeerLink::send_frame(std::int16_t api_key, std::int16_t api_version, Bytes 
   socket_.send(request_frame({api_key, api_version, ++correlation_id_}, config_.client_id, body));
 }
 
-void PeerLink::take_frames(Buffer& text) {
+std::size_t PeerLink::take_frames(Bytes text) {
+  std::size_t handled = 0;
   while (state_ == State::login || state_ == State::asking_versions || state_ == State::open) {
-    const Frame frame = next_frame(text, config_.largest_frame);
-    if (frame.status == FrameStatus::incomplete) return;
-    if (frame.status == FrameStatus::bad_size) return fail(false);
+    const Frame frame = next_frame(text.subspan(handled), config_.largest_frame);
+    if (frame.status == FrameStatus::bad_size) fail(false);
+    if (frame.status != FrameStatus::complete) break;
     take_frame(frame.payload);
-    text.erase(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(frame.consumed));
+    handled += frame.consumed;
   }
+  return handled;
 }
 
 void PeerLink::take_frame(Bytes frame) {

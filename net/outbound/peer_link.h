@@ -101,7 +101,7 @@ class PeerLink {
   void take_versions(Bytes body);
   void send_request();
   void send_frame(std::int16_t api_key, std::int16_t api_version, Bytes body);
-  void take_frames(Buffer& text);
+  std::size_t take_frames(Bytes text);
   void take_frame(Bytes frame);
   void judge_response(bool has_error);
   void end_request(core::PeerReply result);

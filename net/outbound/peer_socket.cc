@@ -1,19 +1,23 @@
 #include "net/outbound/peer_socket.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
+#include "engine/base/clear_buffer.h"
 #include "schemas/runtime/assert.h"
 
 namespace hayward::net {
 namespace {
 
 constexpr std::size_t receive_bytes = 65536;
+// An odd size, so that a peer that sends pieces of a round size never fills the small buffer with the end of a piece.
+constexpr std::size_t small_receive_bytes = 1021;
 
 }  // namespace
 
-PeerSocket::PeerSocket(ring::Port& port, metrics::PeerMetrics& metrics, Events events)
-    : port_(port), metrics_(metrics), events_(std::move(events)) {
+PeerSocket::PeerSocket(ring::Port& port, metrics::PeerMetrics& metrics, Events events, ReceiveBuffers buffers)
+    : port_(port), metrics_(metrics), events_(std::move(events)), buffers_(buffers) {
   const auto handle = [this](ring::Operation& operation, ring::Operation::Handler handler) {
     operation.owner = this;
     operation.handler = handler;
@@ -42,6 +46,7 @@ bool PeerSocket::open(const ResolvedAddress& address, std::unique_ptr<tls::TlsSt
   const ring::Fd fd = port_.make_socket(address.storage.ss_family);
   if (fd < 0) return false;
   fd_ = fd;
+  if (buffers_.kernel_bytes > 0) port_.set_receive_buffer(fd_, buffers_.kernel_bytes);
   address_ = address;
   tls_ = std::move(tls);
   state_ = State::connecting;
@@ -109,20 +114,50 @@ void PeerSocket::on_sent(const ring::Completion& completion) {
 // --- receiving
 
 void PeerSocket::receive() {
-  receiving_.resize(receive_bytes);
+  if (buffers_.of_port) return port_.recv_multishot(recv_, fd_);
+  if (std::exchange(needs_bulk_buffer_, false)) return buffers_.bulk->borrow(*this);
+  receiving_.resize(buffers_.bulk != nullptr ? small_receive_bytes : receive_bytes);
   port_.recv(recv_, fd_, receiving_);
+}
+
+void PeerSocket::on_buffer(MutableBytes buffer) {
+  borrowed_ = buffer;
+  port_.recv(recv_, fd_, buffer);
 }
 
 // A receive is always running, so this node notices the end of a connection even when it expects no response.
 void PeerSocket::on_received(const ring::Completion& completion) {
+  const MutableBytes borrowed = std::exchange(borrowed_, {});
+  if (completion.result > 0 && state_ != State::closing) {
+    const Bytes buffer = buffers_.of_port ? completion.buffer : borrowed.empty() ? MutableBytes(receiving_) : borrowed;
+    const Bytes bytes = buffer.first(static_cast<std::size_t>(completion.result));
+    // A socket that waits for its peer must not keep a large buffer from the others. So it borrows one only for a
+    // single receive, and only if a response has filled its small buffer.
+    needs_bulk_buffer_ =
+        buffers_.bulk != nullptr && state_ == State::open && borrowed.empty() && bytes.size() == buffer.size();
+    take(bytes);
+  }
+  if (buffers_.of_port && completion.result > 0) port_.release_buffer(completion.buffer_id);
+  if (!borrowed.empty()) buffers_.bulk->give_back(borrowed);
   if (state_ == State::closing) return close_when_unused();
-  if (completion.result <= 0) return fail(completion.result);
-  const Bytes bytes = Bytes(receiving_).first(static_cast<std::size_t>(completion.result));
+  const bool lacks_buffer = buffers_.of_port && completion.result == -ENOBUFS;
+  if (completion.result <= 0 && !lacks_buffer) return fail(completion.result);
+  if (!completion.more) receive();
+}
+
+// Without TLS, only the bytes that the owner cannot handle yet are copied.
+void PeerSocket::take(Bytes bytes) {
   metrics_.bytes_in += bytes.size();
+  if (tls_ == nullptr && received_.empty()) {
+    const Bytes rest = bytes.subspan(events_.received(bytes));
+    return received_.assign(rest.begin(), rest.end());
+  }
+  if (buffers_.bulk != nullptr) received_.reserve(bytes.size());
   if (tls_ == nullptr) received_.insert(received_.end(), bytes.begin(), bytes.end());
   else if (!decrypt(bytes)) return fail(0);
-  if (state_ == State::open && !received_.empty()) events_.received(received_);
-  if (state_ != State::closing) receive();
+  const std::size_t handled = state_ == State::open && !received_.empty() ? events_.received(received_) : 0;
+  received_.erase(received_.begin(), received_.begin() + static_cast<std::ptrdiff_t>(handled));
+  if (buffers_.bulk != nullptr && received_.empty()) clear_buffer(received_, 0);
 }
 
 // Returns false if the connection cannot be used any more.
@@ -148,6 +183,7 @@ void PeerSocket::close() {
   if (state_ == State::closed || state_ == State::closing) return;
   if (has_connected_) ++metrics_.closed;
   state_ = State::closing;
+  if (buffers_.bulk != nullptr) buffers_.bulk->stop_waiting(*this);
   cancel_all();
   close_when_unused();
 }
@@ -172,6 +208,7 @@ void PeerSocket::close_when_unused() {
   if (std::ranges::any_of(cancels_, &ring::Operation::in_flight)) return;
   if (fd_ >= 0) return port_.close(close_, std::exchange(fd_, -1));
   state_ = State::closed;
+  needs_bulk_buffer_ = false;
   received_.clear();
   queued_.clear();
   tls_.reset();

@@ -1,29 +1,24 @@
-// Encodes request frames: size, header (version 2), body. `hayward load` uses only flexible versions of requests.
+// Encodes the requests of a load: size, header, body.
 // Owner: `hayward load`. Has only pure functions.
 #pragma once
 
 #include <cstdint>
 
-#include "schemas/messages/request_header.h"
+#include "net/wire/request_frame.h"
 #include "schemas/runtime/bytes.h"
 #include "schemas/runtime/writer.h"
 
 namespace hayward::tools {
 
+inline constexpr const char* load_client_id = "hayward-load";
+
 // The correlation id is 0 here. LoadConnection::send() sets the real one.
 template <class Request>
 Buffer load_frame(const Request& request, std::int16_t version) {
-  messages::RequestHeader header;
-  header.request_api_key = Request::api_key;
-  header.request_api_version = version;
-  header.client_id = "hayward-load";
-  const std::size_t size = encoded_size(header, 2) + encoded_size(request, version);
-  Buffer frame(4 + size);
-  Writer writer(frame);
-  writer.write_i32(static_cast<std::int32_t>(size));
-  encode(writer, header, 2);
+  Buffer body(encoded_size(request, version));
+  Writer writer(body);
   encode(writer, request, version);
-  return frame;
+  return net::request_frame({Request::api_key, version, 0}, load_client_id, body);
 }
 
 }  // namespace hayward::tools

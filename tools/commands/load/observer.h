@@ -81,7 +81,7 @@ class Observer final : private ConnectionUser {
  private:
   void on_ready(LoadConnection&) override { fetch(); }
   void on_response(LoadConnection& connection, Bytes payload) override;
-  void on_lost(LoadConnection&, int) override {}
+  void on_lost(LoadConnection&) override {}
   void fetch_log();
   void fetch_snapshot();
   void handle(const messages::FetchResponse& response);

@@ -2,8 +2,6 @@
 // Owner: `hayward load`.
 #pragma once
 
-#include <sys/socket.h>
-
 #include <atomic>
 #include <cstdint>
 #include <expected>
@@ -14,6 +12,7 @@
 #include <vector>
 
 #include "net/sasl/mechanism.h"
+#include "net/system/resolver.h"
 #include "net/tls/context.h"
 
 namespace hayward::tools {
@@ -60,8 +59,7 @@ inline std::int64_t give_up_ns(const LoadOptions& options) {
 }
 
 struct LoadTarget {
-  sockaddr_storage address{};
-  socklen_t length = 0;
+  net::ResolvedAddress address;
   std::shared_ptr<const net::tls::TlsContext> tls{};          // null: connections are not encrypted
   std::string host{};                                         // the name that the controller's certificate must have
   std::shared_ptr<const net::sasl::ClientMechanism> login{};  // null: no login (SASL)

@@ -133,7 +133,7 @@ void Phase::on_response(LoadConnection& connection, Bytes payload) {
   check_done();
 }
 
-void Phase::on_lost(LoadConnection& connection, int) {
+void Phase::on_lost(LoadConnection& connection) {
   Slot& slot = slots_[index_of(connection)];
   if (slot.intended_ns) record_result(slot, "CONNECTION_LOST");
   check_done();

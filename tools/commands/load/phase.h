@@ -135,7 +135,7 @@ class Phase final : private ConnectionUser {
   };
   void on_ready(LoadConnection& connection) override { send_next(connection); }
   void on_response(LoadConnection& connection, Bytes payload) override;
-  void on_lost(LoadConnection& connection, int error) override;
+  void on_lost(LoadConnection& connection) override;
   void on_timer();
   bool send_next(LoadConnection& connection);
   std::size_t index_of(const LoadConnection& connection) const { return connection.slot() - first_slot_; }

@@ -105,7 +105,7 @@ std::expected<FoundController, std::string> find_controller(const ControllerAcce
   auto active = Client::connect(found->address, access.timeout_ms, security);
   if (!active) return std::unexpected(access.with_sources(active.error().line));
   found->fetch_version = fetch_version(*active);
-  found->target.length = active->peer_address(found->target.address);
+  found->target.address.length = active->peer_address(found->target.address.storage);
   found->identity = identify(*active, found->address);
   found->target.tls = security.tls;
   found->target.login = security.login;

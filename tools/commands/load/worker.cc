@@ -142,9 +142,9 @@ std::uint64_t LoadWorker::requests_of_clients(std::uint64_t count) const {
   return count * (before + mine) / options_.clients - count * before / options_.clients;
 }
 
-void LoadWorker::add_connections(OwnedConnections& connections, std::size_t count, BulkBuffers* bulk) {
+void LoadWorker::add_connections(OwnedConnections& connections, std::size_t count, net::ReceiveBuffers buffers) {
   while (connections.size() < count) {
-    connections.push_back(std::make_unique<LoadConnection>(port_, background_, connections.size(), target_, bulk));
+    connections.push_back(std::make_unique<LoadConnection>(port_, background_, connections.size(), target_, buffers));
   }
 }
 
@@ -172,8 +172,9 @@ void LoadWorker::connect_observers() {
     if (i >= share_of(options_.observers) && !options_.crash) continue;
     // A fetch with the id of a controller would be refused, or would count as the progress of that voter.
     if (std::ranges::count(options_.controller_ids, brokers_[i].id.value) > 0) continue;
-    add_connections(observer_connections_, observers_.size() + 1, &bulk_buffers_);
-    if (options_.crash && i >= survivors) observer_connections_.back()->set_receive_buffer(kafka_receive_buffer_bytes);
+    const int kernel_bytes = options_.crash && i >= survivors ? kafka_receive_buffer_bytes : 0;
+    add_connections(observer_connections_, observers_.size() + 1,
+                    {.bulk = &bulk_buffers_, .kernel_bytes = kernel_bytes});
     observers_.push_back(std::make_unique<Observer>(port_, *observer_connections_.back(), brokers_[i].id,
                                                     FetchSettings{options_.cluster_id, options_.fetch_version}, nullptr,
                                                     &fetch_queue_));

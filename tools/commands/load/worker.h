@@ -102,7 +102,8 @@ class LoadWorker {
 
   // What the phases have in common (worker.cc).
   void connect(Phase::Connections connections);
-  void add_connections(OwnedConnections& connections, std::size_t count, BulkBuffers* bulk = nullptr);
+  void add_connections(OwnedConnections& connections, std::size_t count,
+                       net::ReceiveBuffers buffers = {.of_port = true});
   void connect_observers();
   Phase& make_phase(const std::string& name, Phase::Connections connections, Work& work, Pace pace);
   // Runs a phase until its end. Its result is kept only if `name` is not empty.
@@ -155,7 +156,7 @@ class LoadWorker {
   OwnedConnections connections_;     // connections of brokers_
   KeepAlive keep_alive_;
   std::vector<Footprint::Life> ended_lives_;  // by the phase `kill`
-  BulkBuffers bulk_buffers_;                  // for observer_connections_
+  net::BulkBuffers bulk_buffers_;             // for observer_connections_
   FetchQueue fetch_queue_{port_};
   OwnedConnections client_connections_;
   OwnedConnections observer_connections_;  // for observers_

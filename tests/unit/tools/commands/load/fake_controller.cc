@@ -247,10 +247,9 @@ LoadWorld::LoadWorld(std::uint64_t seed, const sim::SimFaults& faults)
 
 LoadWorker& LoadWorld::run(LoadOptions options) {
   options.cluster_id = "cluster-of-test-000000";
-  LoadTarget target;
   const sockaddr_in address = sim::SimNetwork::address(server_host, listen_port);
-  std::memcpy(&target.address, &address, sizeof address);
-  target.length = sizeof address;
+  std::memcpy(&target.address.storage, &address, sizeof address);
+  target.address.length = sizeof address;
   const auto run_until = [this](const std::function<bool()>& condition) {
     sim::SimPort* const ports[] = {&server_port, &client_port, &watch_port};
     while (!condition()) {

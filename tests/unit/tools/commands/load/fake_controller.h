@@ -124,6 +124,7 @@ struct LoadWorld {
   sim::SimPort server_port, client_port, watch_port;
   LoadBarrier barrier{1};
   LogWatcher watch;
+  LoadTarget target;
   net::Background watcher_background{watch_port};
   // This connection is destroyed before watch_port, which uses it. That is safe, because the port does not run any more
   // at that time.

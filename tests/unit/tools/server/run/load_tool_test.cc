@@ -39,8 +39,8 @@ TEST(LoadTool, AllPhasesWorkOnSeveralThreads) {
   address.sin_family = AF_INET;
   address.sin_port = htons(server.port());
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  std::memcpy(&options.target.address, &address, sizeof address);
-  options.target.length = sizeof address;
+  std::memcpy(&options.target.address.storage, &address, sizeof address);
+  options.target.address.length = sizeof address;
 
   const auto outcome = run_load(options);
   ASSERT_TRUE(outcome.has_value()) << outcome.error();
