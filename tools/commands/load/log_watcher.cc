@@ -4,8 +4,31 @@
 #include <algorithm>
 
 #include "schemas/batch/batch_reader.h"
+#include "schemas/records/frame.h"
+#include "schemas/records/partition_change_record.h"
+#include "schemas/records/partition_record.h"
 
 namespace hayward::tools {
+namespace {
+
+constexpr NodeId leader_unchanged{-2};
+
+struct NewLeader {
+  NodeId before = no_node;
+  NodeId after = leader_unchanged;
+};
+
+// `image` does not have the record yet.
+template <class Record>
+NewLeader new_leader_in(const records::Frame& frame, const core::Image& image, Arena& arena) {
+  arena.reset();
+  const auto record = records::decode_body<Record>(frame, arena);
+  if (!record) return {};
+  const core::Partition* partition = image.topics().partition(record->topic_id, record->partition_id);
+  return {partition != nullptr ? partition->leader : no_node, record->leader};
+}
+
+}  // namespace
 
 void LogWatcher::on_batches(Bytes batches) {
   while (const auto header = parse_batch_header(batches)) {
@@ -29,33 +52,50 @@ void LogWatcher::apply(Bytes batch, std::int64_t seen_ns) {
   if (!header || header->is_control()) return;
   RecordIterator records(*header, batch);
   while (const auto record = records.next()) {
-    if (record->value) count(view_.apply(*record->value), seen_ns);
+    if (!record->value) continue;
+    if (!killed_.empty()) count_new_leader(*record->value, seen_ns);
+    // The image refuses the records of a newer Kafka, and the topics that a second snapshot repeats. Neither matters.
+    (void)image_.replay(*record->value, record->offset);
+    count_fences(seen_ns);
   }
   if (!killed_.empty() && failover_.waiting == 0 && failover_.fenced == killed_.size()) {
     completed_.store(true, std::memory_order_release);
   }
 }
 
-void LogWatcher::count(const ClusterView::Change& change, std::int64_t seen_ns) {
-  using What = ClusterView::Change::What;
-  if (change.what == What::nothing || killed_.empty()) return;
+bool LogWatcher::is_killed(NodeId broker) const { return std::ranges::binary_search(killed_, broker); }
+
+void LogWatcher::count_fences(std::int64_t seen_ns) {
+  for (const NodeId id : image_.take_changed_brokers()) {
+    const core::BrokerRegistration* broker = image_.cluster().broker(id);
+    if (broker != nullptr && !broker->fenced) {
+      unfenced_.insert(id);
+    } else if (unfenced_.erase(id) > 0 && broker != nullptr && is_killed(id)) {
+      ++failover_.fenced;
+      if (seen_ns < first_expiry_ns_) ++failover_.too_early;
+      if (seen_ns < first_expiry_ns_) ++failover_.fenced_early;
+      failover_.last_fenced_ns = seen_ns;
+    }
+  }
+}
+
+void LogWatcher::count_new_leader(Bytes record, std::int64_t seen_ns) {
+  using namespace records;
+  const auto frame = parse_frame(record);
+  if (!frame) return;
+  NewLeader change;
+  if (frame->type == RecordType::partition) change = new_leader_in<PartitionRecord>(*frame, image_, arena_);
+  if (frame->type == RecordType::partition_change)
+    change = new_leader_in<PartitionChangeRecord>(*frame, image_, arena_);
+  if (change.after == leader_unchanged) return;
   // Until it is fenced, a killed broker can still become a leader, for example when a broker of an earlier load ends.
-  if (change.what == What::leader && !std::ranges::binary_search(killed_, change.before) &&
-      std::ranges::binary_search(killed_, change.after)) {
+  if (!is_killed(change.before) && is_killed(change.after)) {
     ++failover_.led;
     ++failover_.waiting;
   }
-  const NodeId about = change.what == What::leader ? change.before : change.after;
-  if (!std::ranges::binary_search(killed_, about)) return;
+  if (!is_killed(change.before)) return;
   if (seen_ns < first_expiry_ns_) ++failover_.too_early;
-  if (change.what == What::fenced) {
-    ++failover_.fenced;
-    if (seen_ns < first_expiry_ns_) ++failover_.fenced_early;
-    failover_.last_fenced_ns = seen_ns;
-    return;
-  }
-  if (std::ranges::binary_search(killed_, change.after))
-    return;  // the new leader was killed too, so the partition still needs a live leader
+  if (is_killed(change.after)) return;  // the partition still needs a live leader
   --failover_.waiting;
   ++(change.after == no_node ? failover_.leaderless : failover_.moved);
   failover_.after_expiry.record(seen_ns - expiry_ns_);
@@ -71,7 +111,8 @@ void LogWatcher::expect_failover(std::vector<NodeId> brokers, std::int64_t first
   first_expiry_ns_ = first_expiry_ns;
   expiry_ns_ = expiry_ns;
   failover_ = {};
-  failover_.led = failover_.waiting = view_.led_by(killed_);
+  for (const NodeId broker : killed_) failover_.led += image_.topics().led_by(broker).size();
+  failover_.waiting = failover_.led;
   completed_.store(false, std::memory_order_release);
 }
 
@@ -87,7 +128,22 @@ Failover LogWatcher::failover() const {
 
 std::vector<LedPartition> LogWatcher::partitions_to_alter(std::string_view topic_prefix, std::size_t limit) const {
   const std::lock_guard lock(mutex_);
-  return view_.partitions_to_alter(topic_prefix, limit);
+  std::vector<LedPartition> result;
+  const auto is_unfenced = [this](NodeId broker) { return unfenced_.contains(broker); };
+  for (const auto& [ordinal, topic] : image_.topics().all()) {
+    if (!topic.name.starts_with(topic_prefix)) continue;
+    for (const std::uint32_t slot : topic.slots) {
+      if (result.size() == limit) return result;
+      const core::Partition& partition = image_.topics().at_slot(slot);
+      const auto isr = partition.isr();
+      if (isr.size() < 2 || !partition.in_isr(partition.leader) || !std::ranges::all_of(isr, is_unfenced)) continue;
+      LedPartition led{topic.id, partition.index, partition.leader_epoch, partition.partition_epoch, {}};
+      for (const NodeId node : isr) led.isr.push_back({node, image_.cluster().broker(node)->epoch});
+      std::iter_swap(led.isr.begin(), std::ranges::find(led.isr, partition.leader, &InSyncReplica::id));
+      result.push_back(std::move(led));
+    }
+  }
+  return result;
 }
 
 }  // namespace hayward::tools

@@ -6,12 +6,13 @@
 #include <atomic>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <mutex>
-#include <string>
+#include <set>
+#include <string_view>
 #include <vector>
 
-#include "tools/commands/load/cluster_view.h"
+#include "engine/core/image/image.h"
+#include "tools/commands/load/alter_partition.h"
 #include "tools/commands/load/histogram.h"
 #include "tools/commands/load/observer.h"
 
@@ -36,6 +37,7 @@ struct Failover {
 
 class LogWatcher final : public ObserverSink {
  public:
+  LogWatcher() { image_.set_committed(Offset{INT64_MAX}); }  // so that it keeps no old values
   void on_batches(Bytes batches) override;
   void on_fetched(const Fetched& fetched) override;
 
@@ -50,6 +52,8 @@ class LogWatcher final : public ObserverSink {
   // Whether every killed broker is fenced and leads no partition.
   bool finished() const { return completed_.load(std::memory_order_acquire); }
   Failover failover() const;
+  // Returns up to `limit` partitions that have at least two in-sync replicas, all of them on unfenced brokers. The
+  // names of their topics begin with the prefix.
   std::vector<LedPartition> partitions_to_alter(std::string_view topic_prefix, std::size_t limit) const;
 
  private:
@@ -58,14 +62,18 @@ class LogWatcher final : public ObserverSink {
     Buffer bytes;
   };
   void apply(Bytes batch, std::int64_t seen_ns);
-  void count(const ClusterView::Change& change, std::int64_t seen_ns);
+  bool is_killed(NodeId broker) const;
+  void count_new_leader(Bytes record, std::int64_t seen_ns);
+  void count_fences(std::int64_t seen_ns);
 
   std::atomic<std::int64_t> caught_up_ns_ = 0;
   std::atomic<bool> completed_ = false;
   mutable std::mutex mutex_;
-  ClusterView view_;
+  core::Image image_{true};
+  Arena arena_;
   std::deque<Pending> pending_;  // fetched, but not committed yet; for the watcher's thread only
   std::vector<NodeId> killed_;   // sorted
+  std::set<NodeId> unfenced_;
   std::int64_t first_expiry_ns_ = 0;
   std::int64_t expiry_ns_ = 0;
   Failover failover_;

@@ -72,6 +72,7 @@ LoadOptions killing(std::vector<PhaseKind> parts) {
 void fill(FakeController& controller) {
   Arena arena;
   for (std::int32_t id = 1000; id < 1006; ++id) controller.append(broker(id));
+  controller.append(records::TopicRecord{.name = "load-0", .topic_id = topic});
   controller.append(partition(arena, 0, {1004, 1000}), partition(arena, 1, {1005, 1004}),
                     partition(arena, 2, {1001, 1004}));
 }
@@ -242,7 +243,6 @@ TEST(LoadKill, KilledBrokersReturnWithNewIncarnations) {
 
 TEST(LoadAlterPartition, FollowersLeaveTheIsrAndReturn) {
   LoadWorld world;
-  world.controller->append(records::TopicRecord{.name = "load-0", .topic_id = topic});
   fill(*world.controller);
   LoadOptions options = killing({PhaseKind::alter_partition});
   options.alter_partitions = 7;
