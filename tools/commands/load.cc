@@ -24,6 +24,7 @@
 #include "tools/commands/load/target.h"
 #include "tools/commands/load/threshold.h"
 #include "tools/commands/status/reader.h"
+#include "tools/lib/base/stop.h"
 #include "tools/server/process/descriptor_limit.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/random_seed.h"
@@ -41,14 +42,14 @@ bool write_file(const std::string& path, const std::string& text) {
 }
 
 // Reads a report that --json has written.
-std::expected<std::string, std::string> read_report(const std::string& path) {
+std::string read_report(const std::string& path) {
   const auto file = read_file(path);
-  if (!file && !file.error().is_missing()) return std::unexpected("--compare: " + file.error().line(path));
-  const std::string text(file ? without_byte_order_mark(*file) : "");
+  if (!file && !file.error().is_missing()) throw Stop(exit_usage, "--compare: " + file.error().line(path));
+  std::string text(file ? without_byte_order_mark(*file) : "");
   const std::string fault = fault_in_report_json(text);
   if (fault.empty()) return text;
   const std::string found = file ? fault + " in " : "no file ";
-  return std::unexpected("--compare: expected a file that `hayward load --json` has written, found " + found + path);
+  throw Stop(exit_usage, "--compare: expected a file that `hayward load --json` has written, found " + found + path);
 }
 
 // In a terminal, each progress report overwrites the previous one. In a file, each report adds new lines.
@@ -109,23 +110,11 @@ RegisteredBrokers brokers_in(const status::Report& report) {
   return brokers;
 }
 
-// Every running broker fetches the log, so the leader lists it as an observer.
-bool may_have_running_brokers(const std::string& address, const LeaderSearchOptions& search) {
-  constexpr std::int64_t recently_ms = 10'000;
-  auto client = Client::connect(address, search.timeout_ms, search.security);
-  if (!client) return true;
-  std::string fault;
-  const auto view = describe_quorum(*client, 0, fault);
-  return !view || std::ranges::any_of(view->observers, [](const ReplicaView& observer) {
-    return observer.fetched_ago_ms.value_or(0) < recently_ms;
-  });
-}
-
 FoundBrokers find_brokers(const LoadCommandOptions& options, const FoundController& found) {
   // Java lists its brokers only in its log. A copy of that takes time, and disturbs the controller before it is
   // measured. So if real brokers are allowed and nothing will be removed, it is made only if a broker may be running.
   if (found.identity.implementation != "hayward" && options.allow_real_brokers && options.keep_brokers &&
-      !may_have_running_brokers(found.address, options.search))
+      !found.has_running_brokers)
     return {};
   LeaderSearchOptions search = options.search;
   search.servers = found.address;
@@ -139,24 +128,26 @@ constexpr const char* harm_of_real_brokers =
     "Real topics can get replicas on model brokers, which store nothing, and the topics of this test can get replicas "
     "on real brokers";
 
-// Returns an ExitCode.
-int protect_real_brokers(const LoadCommandOptions& options, const FoundController& found, const FoundBrokers& brokers) {
+void protect_real_brokers(const LoadCommandOptions& options, const FoundController& found,
+                          const FoundBrokers& brokers) {
   if (!brokers) {
-    if (options.allow_real_brokers && options.keep_brokers) return exit_ok;
-    return report_error(exit_unavailable, fmt::format("cannot tell whether the cluster has real brokers: {}. If it has "
-                                                      "none, add --allow-real-brokers --keep-brokers",
-                                                      brokers.error()));
+    if (options.allow_real_brokers && options.keep_brokers) return;
+    throw Stop(
+        exit_unavailable,
+        "cannot tell whether the cluster has real brokers: {}. If it has none, add --allow-real-brokers --keep-brokers",
+        brokers.error());
   }
   if (!brokers->real.empty() && !options.allow_real_brokers) {
-    return report_error(exit_usage, fmt::format("expected a test cluster at {}, found one with broker {}. {}. If you "
-                                                "want that, add --allow-real-brokers",
-                                                found.address, brokers->real.front(), harm_of_real_brokers));
+    throw Stop(
+        exit_usage,
+        "expected a test cluster at {}, found one with broker {}. {}. If you want that, add --allow-real-brokers",
+        found.address, brokers->real.front(), harm_of_real_brokers);
   }
   // A model broker would replace the registration of a stopped broker with the same id.
-  const auto id = std::ranges::find_if(brokers->real, [&](auto each) { return is_model_id(options.run.load, each); });
-  if (id == brokers->real.end()) return exit_ok;
-  return report_error(exit_usage,
-                      fmt::format("expected unused ids, found the real broker {}; choose another --first-id", *id));
+  for (const std::int32_t id : brokers->real) {
+    if (is_model_id(options.run.load, id))
+      throw Stop(exit_usage, "expected unused ids, found the real broker {}; choose another --first-id", id);
+  }
 }
 
 // Prints the warnings, and returns them for the report.
@@ -213,7 +204,7 @@ void add_false_fences(LoadOutcome& outcome, const LeaderSearchOptions& search, c
   if (load_interrupted || found.identity.implementation == "other") return;
   auto fences = count_false_fences(search, found, outcome.footprint.lives);
   if (!fences) {  // the leader may have changed
-    const auto leader = find_controller(search);
+    const auto leader = try_step([&] { return find_controller(search); });
     if (leader && leader->address != found.address && leader->cluster_id == found.cluster_id)
       fences = count_false_fences(search, *leader, outcome.footprint.lives);
   }
@@ -226,39 +217,36 @@ void add_false_fences(LoadOutcome& outcome, const LeaderSearchOptions& search, c
 int run_load_command(LoadCommandOptions options) {
   LoadOptions& load = options.run.load;
   auto phases = parse_phases(options.phases);
-  if (!phases) return report_error(exit_usage, "--phases: " + phases.error());
+  if (!phases) throw Stop(exit_usage, "--phases: " + phases.error());
   load.phases = std::move(*phases);
-  if (const std::string wrong = conflict(options); !wrong.empty()) return report_error(exit_usage, wrong);
+  if (const std::string wrong = conflict(options); !wrong.empty()) throw Stop(exit_usage, wrong);
   std::vector<Threshold> thresholds;
   for (const std::string& text : options.fail_if) {
     auto threshold = parse_threshold(text, reported_phases(load));
-    if (!threshold) return report_error(exit_usage, "--fail-if " + threshold.error());
+    if (!threshold) throw Stop(exit_usage, "--fail-if " + threshold.error());
     thresholds.push_back(std::move(*threshold));
   }
   if (!options.remove_topics.empty() && !is_topic_prefix_of_run(options.remove_topics))
-    return report_error(exit_usage, "--remove-topics: expected the prefix of one run, such as load-0123abcd-, found " +
-                                        options.remove_topics);
+    throw Stop(exit_usage, "--remove-topics: expected the prefix of one run, such as load-0123abcd-, found " +
+                               options.remove_topics);
   resolve_access(options.access, options.search);
-  std::string earlier;
-  if (!options.compare.empty()) {
-    auto text = read_report(options.compare);
-    if (!text) return report_error(exit_usage, text.error());
-    if (options.page.empty() && options.json == "-")
-      return report_error(exit_usage, "--compare with --json - needs --report FILE");
-    earlier = std::move(*text);
-  }
+  const std::string earlier = options.compare.empty() ? "" : read_report(options.compare);
+  if (!options.compare.empty() && options.page.empty() && options.json == "-")
+    throw Stop(exit_usage, "--compare with --json - needs --report FILE");
   if (!options.compare_name.empty() && options.compare.empty())
-    return report_error(exit_usage, "--compare-name needs --compare FILE");
-  if (const std::string fault = fault_in_outputs(options); !fault.empty()) return report_error(exit_usage, fault);
-  const auto found = find_controller(options.search);
-  if (!found) return report_error(exit_unavailable, found.error());
-  announce_cluster(options.search, found->cluster_id, found->address);
-  if (load.cluster_id.empty()) load.cluster_id = found->cluster_id;
-  if (options.remove_brokers) return remove_leftovers(options.search, load, options.remove_topics);
-  const FoundBrokers brokers = find_brokers(options, *found);
-  if (const int code = protect_real_brokers(options, *found, brokers); code != exit_ok) return code;
+    throw Stop(exit_usage, "--compare-name needs --compare FILE");
+  if (const std::string fault = fault_in_outputs(options); !fault.empty()) throw Stop(exit_usage, fault);
+  const FoundController found = find_controller(options.search);
+  announce_cluster(options.search, found.cluster_id, found.address);
+  if (load.cluster_id.empty()) load.cluster_id = found.cluster_id;
+  if (options.remove_brokers) {
+    remove_leftovers(options.search, load, options.remove_topics);
+    return exit_ok;
+  }
+  const FoundBrokers brokers = find_brokers(options, found);
+  protect_real_brokers(options, found, brokers);
   std::vector<std::string> cautions = warn_about_real_brokers(brokers);
-  for (const std::int32_t id : found->controller_ids) {
+  for (const std::int32_t id : found.controller_ids) {
     if (!load.crash || !is_model_id(load, id)) continue;
     cautions.push_back(
         fmt::format("the model broker {} has the id of a controller, so it does not fetch the log, and "
@@ -273,32 +261,31 @@ int run_load_command(LoadCommandOptions options) {
   catch_first_interruption();
   load.interrupted = &load_interrupted;
   raise_descriptor_limit();
-  load.fetch_version = found->fetch_version;
-  load.controller_ids = found->controller_ids;
-  options.run.target = found->target;
+  load.fetch_version = found.fetch_version;
+  load.controller_ids = found.controller_ids;
+  options.run.target = found.target;
   std::optional<ProgressLine> progress;
   if (!options.quiet) {
     progress.emplace(::isatty(STDERR_FILENO) == 1);
     options.run.progress = [&progress](const std::vector<std::string>& lines) { progress->show(lines); };
   }
-  options.run.before_brokers_stop = [&](LoadOutcome& ended) { add_false_fences(ended, options.search, *found); };
-  auto outcome = run_load(options.run);
+  options.run.before_brokers_stop = [&](LoadOutcome& ended) { add_false_fences(ended, options.search, found); };
+  LoadOutcome outcome = or_stop(run_load(options.run), exit_unavailable);
   progress.reset();
-  if (!outcome) return report_error(exit_unavailable, outcome.error());
-  outcome->cautions.insert(outcome->cautions.begin(), cautions.begin(), cautions.end());
+  outcome.cautions.insert(outcome.cautions.begin(), cautions.begin(), cautions.end());
   if (!options.keep_brokers) {
-    spare_earlier_brokers(*outcome, brokers->models);
-    clean_up_after(*outcome, options, *found);
+    spare_earlier_brokers(outcome, brokers->models);
+    clean_up_after(outcome, options, found);
     if (std::string warning = may_be_real ? find_stranded_topics(options.search, load) : ""; !warning.empty())
-      outcome->cautions.push_back(std::move(warning));
+      outcome.cautions.push_back(std::move(warning));
   }
-  outcome->controller = found->identity;
-  outcome->p99_limit_ns = static_cast<std::int64_t>(options.p99_limit_ms * 1e6);
-  if (!options.name.empty()) outcome->controller.name = options.name;
-  outcome->missed = describe_missed_thresholds(thresholds, outcome->phases, outcome->false_fences);
-  const int code = report(*outcome, options, found->address, earlier);
-  const bool needs_advice = outcome->removed ? !outcome->removed->problem.empty()
-                                             : may_be_real || (!options.quiet && !outcome->footprint.brokers.empty());
+  outcome.controller = found.identity;
+  outcome.p99_limit_ns = static_cast<std::int64_t>(options.p99_limit_ms * 1e6);
+  if (!options.name.empty()) outcome.controller.name = options.name;
+  outcome.missed = describe_missed_thresholds(thresholds, outcome.phases, outcome.false_fences);
+  const int code = report(outcome, options, found.address, earlier);
+  const bool needs_advice = outcome.removed ? !outcome.removed->problem.empty()
+                                            : may_be_real || (!options.quiet && !outcome.footprint.brokers.empty());
   if (needs_advice) std::fprintf(stderr, "%s\n", advice.c_str());
   return code;
 }

@@ -58,7 +58,7 @@ def test_each_command_names_the_address_long_before_its_timeout(tmp_path: pathli
             cleanup.callback(processes[command].kill)
         for command, process in processes.items():
             assert process.stdout
-            if not accepts and command.startswith(("status --controller", "status --json", "load", "check")):  # they try only once
+            if not accepts and command.startswith(("status --controller", "status --json", "check")):  # they try only once
                 assert address in process.communicate(timeout=60)[0] or address in errors[command].readline(), command
                 assert process.returncode == 4, command
             elif not accepts and "--watch" in command:

@@ -15,6 +15,8 @@
 #include "schemas/messages/unregister_broker_request.h"
 #include "schemas/messages/unregister_broker_response.h"
 #include "tools/commands/load/target.h"
+#include "tools/lib/base/stop.h"
+#include "tools/lib/base/wait.h"
 #include "tools/lib/client/client.h"
 
 namespace hayward::tools {
@@ -87,14 +89,14 @@ void unregister_own_brokers(std::vector<Client>& clients, const std::vector<Foot
   }
 }
 
-Removed try_to_clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint) {
-  const auto found = find_controller(access);
-  if (!found) return {.problem = found.error()};
+Removed try_to_clean_up(const LeaderSearchOptions& search, const std::string& cluster_id, const Footprint& footprint) {
+  const auto found = try_step([&] { return find_controller(search); });
+  if (!found) return {.problem = found.error().what()};
   if (found->cluster_id != cluster_id)
     return {.problem = fmt::format("expected the cluster {}, found {}", cluster_id, found->cluster_id)};
   std::vector<Client> clients;
   while (clients.size() < std::clamp<std::size_t>(footprint.brokers.size(), 1, most_removing_clients)) {
-    auto client = Client::connect(found->address, removal_timeout_ms, access.security);
+    auto client = Client::connect(found->address, removal_timeout_ms, search.security);
     if (!client) return {.problem = client.error().line};
     clients.push_back(std::move(*client));
   }
@@ -108,13 +110,11 @@ Removed try_to_clean_up(const ControllerAccess& access, const std::string& clust
 }  // namespace
 
 // During a failover, the voters can still name the old leader. Another try is safe, because it skips what is gone.
-Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint) {
+Removed clean_up(const LeaderSearchOptions& search, const std::string& cluster_id, const Footprint& footprint) {
   if (footprint.brokers.empty() && footprint.topics.empty()) return {};
-  Removed removed = try_to_clean_up(access, cluster_id, footprint);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(access.timeout_ms);
-  while (!removed.problem.empty() && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
-    const Removed more = try_to_clean_up(access, cluster_id, footprint);
+  Removed removed = try_to_clean_up(search, cluster_id, footprint);
+  for (Wait wait(std::chrono::milliseconds(search.timeout_ms)); !removed.problem.empty() && wait.again();) {
+    const Removed more = try_to_clean_up(search, cluster_id, footprint);
     removed.brokers += more.brokers;
     removed.topics += more.topics;
     removed.problem = more.problem;

@@ -20,7 +20,7 @@ struct Removed {
 };
 
 // `cluster_id` is the cluster in which the run took place. Nothing is removed from another one.
-Removed clean_up(const ControllerAccess& access, const std::string& cluster_id, const Footprint& footprint);
+Removed clean_up(const LeaderSearchOptions& search, const std::string& cluster_id, const Footprint& footprint);
 
 // These find and remove what an earlier run has left (leftovers.cc).
 
@@ -34,9 +34,9 @@ bool is_real_listener(std::string_view host, int port);
 // A sentence with the command that removes the brokers and topics of this run.
 std::string advice_on_removal(ControllerAccess access, const LoadOptions& load);
 
-// Removes the model brokers among the ids of `load`, and the topics with the prefix unless that is empty. Returns an
-// ExitCode.
-int remove_leftovers(const LeaderSearchOptions& search, const LoadOptions& load, const std::string& topic_prefix);
+// Removes the model brokers among the ids of `load`, and the topics with the prefix unless that is empty. Throws Stop
+// if something may be left.
+void remove_leftovers(const LeaderSearchOptions& search, const LoadOptions& load, const std::string& topic_prefix);
 
 // Other people's topics keep their replicas on model brokers that were removed. Returns a warning that names them, or
 // "".

@@ -13,7 +13,6 @@
 #include "tools/commands/load/clean_up.h"
 #include "tools/lib/log_copy/private_copy.h"
 #include "tools/server/monitor/topics/phrases.h"
-#include "tools/server/process/report_error.h"
 #include "tools/server/process/terminal.h"
 
 namespace hayward::tools {
@@ -71,17 +70,17 @@ std::string advice_on_removal(ControllerAccess access, const LoadOptions& load) 
   return printable("To remove what this run leaves in the cluster, run " + access.advise(command));
 }
 
-int remove_leftovers(const LeaderSearchOptions& search, const LoadOptions& load, const std::string& topic_prefix) {
+void remove_leftovers(const LeaderSearchOptions& search, const LoadOptions& load, const std::string& topic_prefix) {
   Footprint left;
   const auto read =
       with_image(search, load, [&](const core::Image& image) { left = footprint_in(image, load, topic_prefix); });
-  if (!read) return report_error(exit_failed, read.error() + ". Nothing was removed");
+  if (!read) throw Stop(exit_failed, read.error() + ". Nothing was removed");
   const Removed removed = clean_up(search, load.cluster_id, left);
   terminal::print("Removed {} and {}.\n", counted(removed.brokers, "model broker"), counted(removed.topics, "topic"));
   if (const std::string warning = find_stranded_topics(search, load); !warning.empty())
     terminal::print("warning: {}\n", warning);
-  if (removed.problem.empty()) return exit_ok;
-  return report_error(exit_failed, "the clean-up is incomplete: " + removed.problem + ". This command can be repeated");
+  if (!removed.problem.empty())
+    throw Stop(exit_failed, "the clean-up is incomplete: {}. This command can be repeated", removed.problem);
 }
 
 std::string find_stranded_topics(const LeaderSearchOptions& search, const LoadOptions& load) {

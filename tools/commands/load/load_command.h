@@ -29,7 +29,7 @@ struct LoadCommandOptions {
   RunOptions run;
 };
 
-// Returns an ExitCode.
+// Returns an ExitCode, or throws Stop.
 int run_load_command(LoadCommandOptions options);
 
 }  // namespace hayward::tools

@@ -1,8 +1,10 @@
 // See options.h.
 #include "tools/commands/load/options.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
-#include <optional>
 
 #include "tools/commands/load/phase.h"
 
@@ -10,13 +12,6 @@ namespace hayward::tools {
 namespace {
 
 constexpr std::string_view names[] = {"register", "unfence", "steady", "create", "alter-partition", "kill", "return"};
-
-std::optional<PhaseKind> find_phase(std::string_view text) {
-  for (std::size_t i = 0; i < std::size(names); ++i) {
-    if (names[i] == text) return static_cast<PhaseKind>(i);
-  }
-  return std::nullopt;
-}
 
 // Why phases cannot run in this order; empty if they can.
 std::string order_error(const std::vector<PhaseKind>& phases) {
@@ -53,12 +48,10 @@ std::expected<std::vector<PhaseKind>, std::string> parse_phases(std::string_view
   for (std::size_t at = 0; at <= list.size();) {
     const std::size_t end = std::min(list.find(',', at), list.size());
     const std::string_view word = list.substr(at, end - at);
-    const auto phase = find_phase(word);
-    if (!phase) {
-      return std::unexpected("unknown phase \"" + std::string(word) +
-                             "\"; expected some of register, unfence, steady, create, alter-partition, kill, return");
-    }
-    phases.push_back(*phase);
+    const auto phase = std::ranges::find(names, word);
+    if (phase == std::end(names))
+      return std::unexpected(fmt::format("unknown phase \"{}\"; expected some of {}", word, fmt::join(names, ", ")));
+    phases.push_back(static_cast<PhaseKind>(phase - std::begin(names)));
     at = end + 1;
   }
   if (std::string wrong = order_error(phases); !wrong.empty()) return std::unexpected(std::move(wrong));

@@ -1,48 +1,22 @@
 // See target.h.
 #include "tools/commands/load/target.h"
 
-#include <fmt/format.h>
-
-#include <algorithm>
 #include <chrono>
-#include <map>
-#include <thread>
+#include <utility>
 
 #include "engine/base/address_of.h"
 #include "engine/core/metadata_version.h"
-#include "schemas/messages/describe_cluster_request.h"
-#include "schemas/messages/describe_cluster_response.h"
 #include "schemas/messages/fetch_request.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/hayward_status_response.h"
-#include "tools/lib/client/client.h"
+#include "tools/lib/base/stop.h"
+#include "tools/lib/base/wait.h"
 
 namespace hayward::tools {
 namespace {
 
 constexpr std::int16_t oldest_fetch = 17, newest_fetch = 18;
-
-// Asks the controller behind `client` which controller is active.
-std::expected<FoundController, std::string> find_active(Client& client, const std::string& address) {
-  // The model brokers would fail later, without a reason that names the release.
-  if (const auto peer = client.peer(); peer && !peer->unsupported_release().empty())
-    return std::unexpected(address + ": expected Kafka 3.9 or later, found " + peer->unsupported_release());
-  constexpr std::int8_t controllers = 2;
-  messages::DescribeClusterRequest request;
-  request.endpoint_type = controllers;
-  const auto answer = client.call<messages::DescribeClusterResponse>(request, 1);
-  if (!answer) return std::unexpected(answer.error());
-  if (answer->error_code != ErrorCode::none) {
-    return std::unexpected(address + ": expected a controller, found " + std::string(name(answer->error_code)));
-  }
-  for (const auto& node : answer->brokers) {
-    if (node.broker_id != answer->controller_id) continue;
-    FoundController found{address_of(node), std::string(answer->cluster_id), 17, {}};
-    for (const auto& controller : answer->brokers) found.controller_ids.push_back(controller.broker_id.value);
-    return found;
-  }
-  return std::unexpected(address + ": expected an active controller, found none");
-}
+constexpr std::int64_t recently_ms = 10'000;
 
 std::int16_t fetch_version(Client& client) {
   const auto peer = client.peer();
@@ -76,40 +50,39 @@ ControllerIdentity identify(Client& client, const std::string& address) {
   return {implementation, version, version.empty() ? "Hayward" : "Hayward " + version};
 }
 
-std::expected<FoundController, std::string> ask_in_turn(const ControllerAccess& access) {
-  const auto notice = announce_search("the active controller", access.servers);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(access.timeout_ms);
-  std::map<std::string, std::string> problems;
-  std::vector<std::string> addresses = access.addresses();
-  do {
-    for (const std::string& address : std::exchange(addresses, {})) {
-      auto client = Client::connect(address, access.timeout_of_one_ms(), access.security);
-      auto found = client ? find_active(*client, address) : std::unexpected(client.error().line);
-      if (found) return found;
-      problems[address] = found.error();
-      if (client && client->usable()) addresses.push_back(address);
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
-  } while (!addresses.empty() && std::chrono::steady_clock::now() < deadline);
-  std::string text;
-  for (const auto& [address, problem] : problems) text += (text.empty() ? "" : ". ") + problem;
-  return std::unexpected(text);
+// A Java controller that has just started leads before it has read its metadata, and does not tell its cluster id yet.
+Leader find_leader_with_cluster_id(const LeaderSearchOptions& search) {
+  for (Wait wait(std::chrono::milliseconds(search.timeout_ms));;) {
+    auto leader = find_leader(search);
+    if (!leader) throw Stop(exit_unavailable, leader.error().line);
+    if (leader->told_cluster_id) return std::move(*leader);
+    if (wait.again()) continue;
+    throw Stop(exit_unavailable,
+               search.with_sources(leader->address + ": expected a controller that tells its cluster id, found a "
+                                                     "broker, or a user without the right ALTER on the cluster"));
+  }
 }
 
 }  // namespace
 
-std::expected<FoundController, std::string> find_controller(const ControllerAccess& access) {
-  const ClientSecurity& security = access.security;
-  auto found = ask_in_turn(access);
-  if (!found) return std::unexpected(access.with_sources(found.error()));
-  auto active = Client::connect(found->address, access.timeout_ms, security);
-  if (!active) return std::unexpected(access.with_sources(active.error().line));
-  found->fetch_version = fetch_version(*active);
-  found->target.address.length = active->peer_address(found->target.address.storage);
-  found->identity = identify(*active, found->address);
-  found->target.tls = security.tls;
-  found->target.login = security.login;
-  found->target.host = host_of(found->address);
+FoundController find_controller(const LeaderSearchOptions& search) {
+  const Leader leader = find_leader_with_cluster_id(search);
+  FoundController found{.address = leader.address, .cluster_id = leader.view.cluster_id};
+  for (const auto* group : {&leader.view.voters, &leader.view.observers}) {
+    for (const ReplicaView& node : *group) {
+      // The given address may be that of a load balancer, which leads other connections to other controllers.
+      if (node.id == leader.view.leader && !node.address.empty()) found.address = node.address;
+      if (node.voter || !node.address.empty()) found.controller_ids.push_back(node.id.value);
+      // Every running broker fetches the log, so the leader lists it as an observer.
+      if (!node.voter && node.fetched_ago_ms.value_or(0) < recently_ms) found.has_running_brokers = true;
+    }
+  }
+  auto active = Client::connect(found.address, search.timeout_ms, search.security);
+  if (!active) throw Stop(exit_unavailable, search.with_sources(active.error().line));
+  found.fetch_version = fetch_version(*active);
+  found.identity = identify(*active, found.address);
+  found.target = {{}, search.security.tls, std::string(host_of(found.address)), search.security.login};
+  found.target.address.length = active->peer_address(found.target.address.storage);
   return found;
 }
 

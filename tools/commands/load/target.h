@@ -3,11 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <expected>
 #include <string>
+#include <vector>
 
 #include "tools/commands/load/options.h"
-#include "tools/lib/client/controller_access.h"
+#include "tools/lib/client/find_leader.h"
 
 namespace hayward::tools {
 
@@ -21,13 +21,13 @@ struct FoundController {
   std::string address;
   std::string cluster_id;
   std::int16_t fetch_version = 17;
-  LoadTarget target;
+  LoadTarget target{};
   ControllerIdentity identity{};
   std::vector<std::int32_t> controller_ids{};
+  bool has_running_brokers = false;
 };
 
-// Retries until the timeout, because a controller that has just started refuses the question until it has read its
-// metadata. An address that does not answer is not asked again.
-std::expected<FoundController, std::string> find_controller(const ControllerAccess& access);
+// Throws Stop if no controller leads within the timeout.
+FoundController find_controller(const LeaderSearchOptions& search);
 
 }  // namespace hayward::tools
