@@ -2,6 +2,7 @@
 #include "tools/commands/load/comparison.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <simdjson.h>
 
 #include <algorithm>
@@ -177,14 +178,14 @@ LoadComparison compare_reports(const std::string& json, const std::string& earli
 std::string comparison_text(const LoadComparison& comparison) {
   std::string lines;
   for (const LoadComparison::Ratios& ratios : comparison.phases) {
-    std::string line = ratios.outage.empty() ? "" : " outage " + ratios.outage;
+    std::vector<std::string> parts;
+    if (!ratios.outage.empty()) parts.push_back("outage " + ratios.outage);
     for (std::size_t i = 0; i < ratio_columns.size(); ++i) {
-      if (!ratios.columns[i].empty())
-        line += fmt::format("{} {} {}", line.empty() ? "" : ",", ratio_columns[i].name, ratios.columns[i]);
+      if (!ratios.columns[i].empty()) parts.push_back(fmt::format("{} {}", ratio_columns[i].name, ratios.columns[i]));
     }
     if (!ratios.saturated.empty())
-      line = " no ratio, because " + printable(ratios.saturated) + " did not sustain this rate";
-    if (!line.empty()) lines += fmt::format("    {}:{}\n", ratios.phase, line);
+      parts = {"no ratio, because " + printable(ratios.saturated) + " did not sustain this rate"};
+    if (!parts.empty()) lines += fmt::format("    {}: {}\n", ratios.phase, fmt::join(parts, ", "));
   }
   if (lines.empty()) lines = "    No phase has a ratio. It needs enough requests in both runs, and no failure.\n";
   if (!comparison.earlier_sweep.empty())

@@ -88,7 +88,6 @@ void Observer::stop() {
 void Observer::fetch() {
   if (!running_ || !connection_.ready() || pause_.in_flight) return;
   sent_ns_ = port_.now_ns();
-  ++fetches_;
   in_snapshot_ ? fetch_snapshot() : fetch_log();
 }
 
@@ -115,12 +114,10 @@ void Observer::send(Bytes frame, Skimmer::Kind kind) {
 
 // After an error, or when there is no leader yet: fetches again after a short pause.
 void Observer::retry_later() {
-  ++errors_;
   if (!pause_.in_flight) port_.timeout(pause_, port_.now_ns() + pause_ns);
 }
 
 void Observer::on_response(LoadConnection&, Bytes payload) {
-  bytes_ += payload.size() + skimmer_.dropped_bytes();
   Reader reader(payload);
   const bool ours = reader.read_i32() == correlation_id_;
   skip_tagged_fields(reader);
@@ -186,19 +183,18 @@ void Observer::begin_snapshot(Offset end, Epoch epoch) {
 }
 
 void Observer::handle_snapshot(const messages::FetchSnapshotResponse& response) {
-  if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1 ||
-      response.topics[0].partitions[0].error_code != ErrorCode::none) {
+  const auto partition = only_partition(response.topics);
+  if (!partition || partition->error_code != ErrorCode::none) {
     in_snapshot_ = false;  // start again: there may be a newer snapshot
     return retry_later();
   }
-  const auto& partition = response.topics[0].partitions[0];
-  const Bytes chunk = partition.unaligned_records.value_or(Bytes{});
+  const Bytes chunk = partition->unaligned_records.value_or(Bytes{});
   snapshot_rest_.insert(snapshot_rest_.end(), chunk.begin(), chunk.end());
   snapshot_position_ += static_cast<std::int64_t>(chunk.size() + skimmer_.dropped_bytes());
   const Whole whole = whole_batches(snapshot_rest_);
   if (sink_ != nullptr && whole.size > 0) sink_->on_batches(Bytes(snapshot_rest_).first(whole.size));
   snapshot_rest_.erase(snapshot_rest_.begin(), snapshot_rest_.begin() + static_cast<std::ptrdiff_t>(whole.size));
-  if (snapshot_position_ < partition.size) return;
+  if (snapshot_position_ < partition->size) return;
   in_snapshot_ = false;
   next_ = snapshot_end_;
   last_epoch_ = snapshot_epoch_;

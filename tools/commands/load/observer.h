@@ -72,11 +72,6 @@ class Observer final : private ConnectionUser {
   void skip_to(Offset next, Epoch epoch) { next_ = next, last_epoch_ = leader_epoch_ = epoch; }
   // The last offset that was read; no_offset if there is none.
   Offset last_read() const { return Offset{next_.value - 1}; }
-  std::uint64_t fetches() const { return fetches_; }
-  std::uint64_t bytes() const { return bytes_; }
-  // The number of malformed responses and of responses with an error. An error does not count if the response also
-  // reports a new leader epoch.
-  std::uint64_t errors() const { return errors_; }
 
  private:
   void on_ready(LoadConnection&) override { fetch(); }
@@ -112,7 +107,6 @@ class Observer final : private ConnectionUser {
   Buffer snapshot_rest_;  // the beginning of an incomplete batch
   std::int64_t sent_ns_ = 0;
   std::int32_t correlation_id_ = 0;
-  std::uint64_t fetches_ = 0, bytes_ = 0, errors_ = 0;
   Skimmer skimmer_;  // used if there is no sink
   ring::Operation pause_;
 };

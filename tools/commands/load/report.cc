@@ -2,6 +2,7 @@
 #include "tools/commands/load/report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <simdjson.h>
 
 #include <algorithm>
@@ -142,15 +143,14 @@ std::string kill_details_text(const PhaseResult& r) {
     text += fmt::format("    {} crashed: {} probed by the controller, {} fenced before the end of the session\n",
                         count("crashed"), count("probed"), count("fenced_early"));
   }
-  std::string times;
+  std::vector<std::string> times;
   for (const auto& [detail, event] : {std::pair{"first_change_since_kill_ms", "first leader change"},
                                       {"last_change_since_kill_ms", "last leader change"},
                                       {"last_fenced_since_kill_ms", "last fence"}}) {
     if (!r.details.contains(detail)) continue;
-    times += fmt::format("{} {} {}", times.empty() ? "" : ",", event,
-                         load_duration_text(static_cast<std::int64_t>(r.detail(detail) * 1e6)));
+    times.push_back(fmt::format("{} {}", event, load_duration_text(static_cast<std::int64_t>(r.detail(detail) * 1e6))));
   }
-  return times.empty() ? text : text + "    from the kill:" + times + '\n';
+  return times.empty() ? text : fmt::format("{}    from the kill: {}\n", text, fmt::join(times, ", "));
 }
 
 std::string kill_text(const PhaseResult& r, const Histogram& since_kill) {
