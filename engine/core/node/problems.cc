@@ -10,9 +10,9 @@ std::string without_majority(const Report& report) {
   const std::string text = "there is no leader that this node can reach, so it can change nothing. ";
   if (report.voters.empty()) return text + "Check controller.quorum.bootstrap.servers, and start these controllers";
   std::string others;
-  for (const Report::Replica& voter : report.voters) {
-    if (voter.id != report.node)
-      others.append(others.empty() ? "" : ", ").append(std::to_string(voter.id.value) + " at " + voter.address);
+  for (const Report::Voter& voter : report.voters) {
+    if (voter.id != report.node_id)
+      others.append(others.empty() ? "" : ", ").append(std::to_string(voter.id.value) + " at " + listener_of(voter));
   }
   if (others.empty()) return text + "It is the only voter. If this lasts, check its disk";
   return text + "A leader needs a majority, " + std::to_string(report.voters.size() / 2 + 1) + " of " +

@@ -56,8 +56,8 @@ void ClusterWorld::voter_stepped(Machine& voter, bool is_start) {
 void ClusterWorld::voter_started(Machine& voter) {
   const core::Report report = voter.node().report({{clock_.now_ns()}, clock_.wall_ms()});
   const ModelBroker& broker = broker_of(voter).broker();
-  if (broker.replicas().are_loaded() && report.log_end <= broker.view().offset())
-    story_.count(report.log_end == Offset{0} ? voter_empty : voter_behind);
+  if (broker.replicas().are_loaded() && report.log_end_offset <= broker.view().offset())
+    story_.count(report.log_end_offset == Offset{0} ? voter_empty : voter_behind);
   const auto is_up = [](const auto& machine) { return machine->exists(); };
   if (machines_.size() > 1 && std::ranges::count_if(machines_, is_up) == 1) story_.count(first_voter);
   const Offset snapshot_end = report.snapshot ? report.snapshot->first : Offset{0};

@@ -20,12 +20,9 @@ std::vector<std::int64_t> reported_ages(const Machine& machine) {
   std::vector<std::int64_t> ages;
   if (!machine.serves()) return ages;
   const core::Report report = machine.node().report(machine.now());
-  for (const auto* replicas : {&report.voters, &report.observers}) {
-    for (const core::Report::Replica& replica : *replicas) {
-      for (const std::int64_t date : {replica.last_fetch_wall_ms, replica.last_caught_up_wall_ms})
-        if (date >= 0) ages.push_back(report.at.wall_ms - date);
-    }
-  }
+  for (const auto& voter : report.voters) ages.insert(ages.end(), {voter.last_fetch_age_ms, voter.caught_up_age_ms});
+  for (const auto& observer : report.observers) ages.push_back(observer.last_fetch_age_ms);
+  std::erase_if(ages, [](std::int64_t age) { return age == -1 || age == 0; });  // not known, or the node itself
   return ages;
 }
 
@@ -45,7 +42,7 @@ void ClusterWorld::jump_clocks(Machine& machine, std::int64_t by_ms) {
   const std::vector<std::int64_t> ages = reported_ages(machine);
   clock_.jump_wall_ms(by_ms);
   machine.set_clock_error(by_ms % 3 * by_ms * 432);
-  if (ages.size() > 2) story_.count("R29");
+  if (!ages.empty()) story_.count("R29");
   if (reported_ages(machine) != ages)
     judge_.report("R29: a jump of the system time changes the ages that " + text(machine.id()) + " reports");
 }

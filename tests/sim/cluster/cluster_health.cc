@@ -108,7 +108,7 @@ std::optional<std::string> ClusterWorld::check_that_a_crash_is_noticed() {
   if (machines_.front()->config().crash_detection == core::CrashDetection::off) return std::nullopt;
   const auto is_watching = [this] {
     const Machine* leader = active_controller();
-    return leader != nullptr && leader->node().report({{clock_.now_ns()}, clock_.wall_ms()}).unwatched_brokers == 0;
+    return leader != nullptr && leader->node().report({{clock_.now_ns()}, clock_.wall_ms()}).unwatched_brokers.empty();
   };
   for (const std::int64_t end_ns = clock_.now_ns() + max_healing_ms * ms; !is_watching(); run_for(100)) {
     if (has_failed()) return judge_.violation();

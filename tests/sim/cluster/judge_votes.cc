@@ -14,7 +14,7 @@
 namespace hayward::sim {
 
 bool Judge::leader_answers(const Machine& machine) const {
-  return machine.node().report({{clock_.now_ns()}, clock_.wall_ms()}).leader_answers;
+  return machine.node().report({{clock_.now_ns()}, clock_.wall_ms()}).leader_id != no_node;
 }
 
 void Judge::note_vote_request(const Machine& machine, const core::Request& request, Requester& from) const {

@@ -13,6 +13,7 @@
 #include "engine/core/metadata_version_text.h"
 #include "tools/lib/base/columns.h"
 #include "tools/lib/base/time_text.h"
+#include "tools/server/monitor/status_json.h"
 #include "tools/server/monitor/topics/phrases.h"
 #include "tools/server/process/terminal.h"
 
@@ -23,37 +24,31 @@ using terminal::or_unknown;
 
 constexpr std::string_view names_need_right = "their names need the right DESCRIBE on the topics";
 
-// The value of the JSON key "state", on which scripts rely. People get state_text().
-const char* broker_state(const Values::Broker& broker) {
-  if (broker.fenced) return "fenced";
-  return broker.in_controlled_shutdown ? "shutting down" : "unfenced";
-}
-
 std::string ago(std::int64_t ms) { return ms < 0 ? "unknown" : duration_text(ms) + " ago"; }
 
 constexpr std::size_t value_column = 11;
 
 std::string list_lines(const std::string& line) { return terminal::wrap(line, value_column + 2, ", ") + "\n"; }
 
-std::string node_lines(const Report& report, const Model& model) {
-  const Values& s = report.values;
+std::string node_lines(const Report& report) {
+  const core::Report& s = report.values;
   const std::string program =
       report.is_java() ? "Java's controller" : fmt::format("Hayward {}, up {}", s.version, duration_text(s.uptime_ms));
   std::string text = terminal::format("node {} of cluster {}, {}\n", or_unknown(s.node_id.value),
                                       s.cluster_id.empty() ? std::string_view("unknown") : s.cluster_id, program);
-  return text + list_lines(terminal::format("role:      {}, at {}", role_text(model.report), report.address));
+  return text + list_lines(terminal::format("role:      {}, at {}", role_text(s), report.address));
 }
 
 // These lines come early, because a watch cuts off what does not fit into the window.
-std::string problem_lines(const Model& model) {
+std::string problem_lines(const Judgement& found) {
   std::string text;
-  for (const Problem& problem : model.problems)
+  for (const Problem& problem : found.problems)
     text += terminal::format("{}   {}\n", problem.severe ? "PROBLEM:" : "WARNING:", problem.text);
   return text;
 }
 
 std::string quorum_lines(const Report& report) {
-  const Values& s = report.values;
+  const core::Report& s = report.values;
   const char* nobody =
       report.is_java() ? "leader unknown" : "no leader";  // Java's standby does not describe the quorum
   const std::string leader = s.leader_id == no_node ? nobody : fmt::format("leader {}", s.leader_id.value);
@@ -77,7 +72,7 @@ std::string quorum_lines(const Report& report) {
 }
 
 std::string log_lines(const Report& report) {
-  const Values& s = report.values;
+  const core::Report& s = report.values;
   const std::string end = or_unknown(s.log_end_offset.value), committed = or_unknown(s.high_watermark.value);
   if (report.is_java()) return fmt::format("log:       end {}, committed {}\n", end, committed);
   std::string text = fmt::format("log:       {} to {}, flushed {}, committed {}\n", s.log_start_offset.value, end,
@@ -99,7 +94,7 @@ std::string feature_line(const Report& report) {
   return text.empty() ? "" : list_lines("features:  " + text);
 }
 
-std::string offline_remedy(const Values& s) {
+std::string offline_remedy(const core::Report& s) {
   const auto line = [](const char* action, const Array<NodeId>& brokers, const char* disks) {
     return brokers.empty() ? ""
                            : fmt::format("           first {} {} with the {}\n", action,
@@ -112,7 +107,7 @@ std::string offline_remedy(const Values& s) {
 }
 
 std::string offline_lines(const Report& report, const ControllerAccess& access) {
-  const Values& s = report.values;
+  const core::Report& s = report.values;
   if (s.offline_count == 0) return {};
   std::string text = terminal::format("offline:   {} of {}; {}\n", s.offline_count,
                                       counted(s.partition_count, "partition"), offline_advice(report, access));
@@ -122,40 +117,37 @@ std::string offline_lines(const Report& report, const ControllerAccess& access) 
   return text + offline_remedy(s);
 }
 
-std::string topic_names(const std::vector<std::string>& topics) {
+std::string topic_names(const Array<std::string_view>& topics) {
   return topics.empty() ? "" : list_lines(terminal::format("           topics: {}", fmt::join(topics, ", ")));
 }
 
-std::string min_isr_lines(const Values& s, const core::Report& report, const ControllerAccess& access) {
-  const core::MinIsrCounts& counts = report.min_isr;
+std::string min_isr_lines(const core::Report& s, const ControllerAccess& access) {
   std::string text;
   const auto add = [&](std::int64_t count, const std::string& what) {
     text += terminal::format("{:<10} {} of {} {}\n", text.empty() ? "min ISR:" : "", count,
                              counted(s.partition_count, "partition"), what);
   };
-  if (counts.below > 0) {
-    const auto& topics = report.topics_below_min_isr;
-    add(counts.below,
-        "below it; " + (topics.empty() ? std::string(names_need_right)
-                                       : access.advise("explain", topics[0]) + " says which brokers to start"));
+  if (s.below_min_isr_count > 0) {
+    const auto& topics = s.topics_below_min_isr;
+    add(s.below_min_isr_count, "below it; " + (topics.empty() ? std::string(names_need_right)
+                                                              : access.advise("explain", std::string(topics[0])) +
+                                                                    " says which brokers to start"));
     text += topic_names(topics);
   }
-  if (counts.at > 0) {
-    add(counts.at, "exactly at it");
-    text += topic_names(report.topics_at_min_isr);
+  if (s.at_min_isr_count > 0) {
+    add(s.at_min_isr_count, "exactly at it");
+    text += topic_names(s.topics_at_min_isr);
   }
   return text;
 }
 
-std::string broker_lines(const Values& s, const Model& model) {
+std::string broker_lines(const core::Report& s) {
   if (s.brokers.empty()) return {};
   terminal::TableRows rows = {{"id", "state", "epoch", "last heartbeat", "leads", "metadata offset", "address"}};
   std::string cordons;
-  for (std::size_t i = 0; i < s.brokers.size(); ++i) {
-    const Values::Broker& b = s.brokers[i];
-    rows.push_back({std::to_string(b.id.value), std::string(state_text(model.report.brokers[i], s.session_ms)),
-                    std::to_string(b.epoch.value), ago(b.lease_age_ms),
-                    fmt::format("{} of {}", b.leader_count, counted(b.replica_count, "replica")),
+  for (const auto& b : s.brokers) {
+    rows.push_back({std::to_string(b.id.value), std::string(state_text(b, s.session_ms)), std::to_string(b.epoch.value),
+                    ago(b.lease_age_ms), fmt::format("{} of {}", b.leader_count, counted(b.replica_count, "replica")),
                     or_unknown(b.metadata_offset.value), b.port == 0 ? "no listener" : address_of(b)});
     if (b.cordoned_count > 0)
       cordons += fmt::format("           broker {} has {} of {} cordoned\n", b.id.value, b.cordoned_count,
@@ -166,20 +158,19 @@ std::string broker_lines(const Values& s, const Model& model) {
 
 std::string crash_lines(const core::Report& report, bool java_leads) {
   if (report.crash_detection.empty()) return "";
-  const std::string& mode = report.crash_detection;
+  const std::string mode(report.crash_detection);
   const std::string state = mode == "refused" ? "on" : mode == "off" ? "off" : "in mode " + mode;
   std::string text = terminal::format("crashes:   fast detection is {}{}\n", state,
                                       java_leads ? " while Java's controller leads" : "");
   struct Unwatched {
     std::vector<NodeId> ids;
-    std::vector<std::string> addresses;
+    std::vector<std::string_view> addresses;
   };
-  std::map<std::pair<core::MissingProof, bool>, Unwatched> by_reason;
-  for (const core::Report::Broker& broker : report.brokers) {
-    if (!broker.unwatched_at) continue;
-    Unwatched& group = by_reason[{broker.missing_proof, broker.unwatched_at->empty()}];
+  std::map<std::pair<std::int8_t, bool>, Unwatched> by_reason;
+  for (const auto& broker : report.unwatched_brokers) {
+    Unwatched& group = by_reason[{broker.missing_proof, broker.tried_address.empty()}];
     group.ids.push_back(broker.id);
-    group.addresses.push_back(*broker.unwatched_at);
+    group.addresses.push_back(broker.tried_address);
   }
   for (auto& [reason, group] : by_reason) {
     auto& [ids, addresses] = group;
@@ -191,35 +182,20 @@ std::string crash_lines(const core::Report& report, bool java_leads) {
   return text;
 }
 
-std::string metadata_lines(const Report& report, const Model& model, const ControllerAccess& access) {
+std::string metadata_lines(const Report& report, const ControllerAccess& access) {
   if (!report.why_no_metadata.empty()) {
     return terminal::format("metadata:  not known{}: {}\n", report.is_java() ? "" : " yet", report.why_no_metadata);
   }
-  const Values& s = report.values;
-  const std::string_view stale = is_stale(model.report) ? " (stale)" : "";
+  const core::Report& s = report.values;
+  const std::string_view stale = is_stale(s) ? " (stale)" : "";
   std::string text = fmt::format("metadata:  version {}, {}, {}{}\n", core::metadata_version_text(s.metadata_version),
                                  counted(s.topic_count, "topic"), counted(s.partition_count, "partition"), stale);
-  text += offline_lines(report, access) + min_isr_lines(s, model.report, access) + moves_and_rules_text(report) +
+  text += offline_lines(report, access) + min_isr_lines(s, access) + moves_and_rules_text(s) +
           fmt::format("brokers:   {}{}\n", s.brokers.size(), stale);
-  return text + broker_lines(s, model) + crash_lines(model.report, report.java_leads);
+  return text + broker_lines(s) + crash_lines(s, report.java_leads);
 }
 
-void add_brokers(Json& json, const Values& s, const Model& model) {
-  json.key("brokers").begin_array();
-  for (std::size_t i = 0; i < s.brokers.size(); ++i) {
-    const Values::Broker& b = s.brokers[i];
-    json.begin_object();
-    json.key("id").value(b.id.value).key("epoch").value(b.epoch.value).key("state").value(broker_state(b));
-    json.key("host").value(b.host).key("port").value(b.port).key("rack").value(b.rack);
-    json.key("lease_age_ms").value(b.lease_age_ms).key("metadata_offset").value(b.metadata_offset.value);
-    json.key("leaders").value(b.leader_count).key("replicas").value(b.replica_count);
-    json.key("directories").value(b.directory_count).key("cordoned_directories").value(b.cordoned_count);
-    json.key("state_text").value(state_text(model.report.brokers[i], s.session_ms)).end_object();
-  }
-  json.end_array();
-}
-
-void add_quorum(Json& json, const Values& s) {
+void add_quorum(Json& json, const core::Report& s) {
   json.key("quorum").begin_object().key("leader").value(s.leader_id.value).key("epoch").value(s.epoch.value);
   json.key("voters").begin_array();
   for (const auto& v : s.voters) {
@@ -235,7 +211,7 @@ void add_quorum(Json& json, const Values& s) {
   json.end_array().end_object();
 }
 
-void add_log(Json& json, const Values& s) {
+void add_log(Json& json, const core::Report& s) {
   json.key("log").begin_object().key("start").value(s.log_start_offset.value).key("end").value(s.log_end_offset.value);
   json.key("flushed").value(s.flushed_offset.value).key("high_watermark").value(s.high_watermark.value);
   json.key("snapshots").begin_array();
@@ -247,7 +223,7 @@ void add_log(Json& json, const Values& s) {
 }
 
 void add_metadata(Json& json, const Report& report) {
-  const Values& s = report.values;
+  const core::Report& s = report.values;
   json.key("metadata").begin_object().key("version").value(s.metadata_version);
   json.key("version_name").value(core::metadata_version_text(s.metadata_version)).key("topics").value(s.topic_count);
   json.key("partitions").value(s.partition_count).key("known").value(report.why_no_metadata.empty());
@@ -264,10 +240,9 @@ std::string offline_advice(const Report& report, const ControllerAccess& access)
 }
 
 std::string as_text(const Report& report, const ControllerAccess& access) {
-  const Model model = model_of(report);
-  std::string text = fmt::format("{}: {}\n", model.verdict, model.reason) + problem_lines(model) +
-                     node_lines(report, model) + quorum_lines(report) + log_lines(report) + feature_line(report) +
-                     metadata_lines(report, model, access);
+  const Judgement found = judge(report);
+  std::string text = fmt::format("{}: {}\n", found.verdict, found.reason) + problem_lines(found) + node_lines(report) +
+                     quorum_lines(report) + log_lines(report) + feature_line(report) + metadata_lines(report, access);
   for (const auto& certificate : report.certificates) {
     text += terminal::format("certificate: {}, {}\n", certificate.subject,
                              key_store::expiry_text(certificate.expires_s, std::time(nullptr)));
@@ -276,24 +251,19 @@ std::string as_text(const Report& report, const ControllerAccess& access) {
 }
 
 void add_keys(Json& json, const Report& report) {
-  const Values& s = report.values;
-  json.key("node").value(s.node_id.value).key("cluster").value(s.cluster_id).key("version").value(s.version);
+  const core::Report& s = report.values;
+  const Judgement found = judge(report);
+  add_status(json, s, found.problems, is_stale(s));
+  add_problems(json, "all_problems", found.problems);
+  json.key("verdict").value(found.verdict).key("cluster").value(s.cluster_id).key("active").value(s.is_active);
   json.key("implementation").value(json_name(report.implementation)).key("address").value(report.address);
-  json.key("uptime_ms").value(s.uptime_ms).key("active").value(s.is_active);
   add_quorum(json, s);
   add_log(json, s);
   json.key("features").begin_object();
   for (const auto& [feature, level] : report.features) json.key(feature).value(level);
   json.end_object();
   add_metadata(json, report);
-  const Model model = model_of(report);
-  json.key("verdict").value(model.verdict);
-  for (const char* key : {"problems", "all_problems"}) add_problems(json, key, model.problems);
-  json.key("role").value(role_text(model.report)).key("stale").value(is_stale(model.report));
-  add_min_isr(json, model.report);
-  add_brokers(json, s, model);
-  add_crash_detection(json, model.report);
-  add_moves_and_rules_keys(json, report);
+  json.key("own_cluster_configs").array(s.own_cluster_configs);
   json.key("certificates").begin_array();
   for (const auto& certificate : report.certificates) {
     json.begin_object().key("subject").value(certificate.subject).key("expires_s").value(certificate.expires_s);

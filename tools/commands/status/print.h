@@ -12,18 +12,14 @@
 
 namespace hayward::tools::status {
 
-struct Model {
-  // It has only what status_model.h reads. Its brokers are in the order of the answer. The counts of `min_isr` are -1
-  // if the controller does not tell them.
-  core::Report report;
+struct Judgement {
   std::vector<Problem> problems;
   std::string_view verdict;  // "healthy", "needs attention", "unhealthy" or "not sure"
   std::string reason;        // for the verdict
   std::string blind_spot;    // why the answer could hide a problem; empty if it could not
 };
 
-// Turns a controller's answer back into the report of the status page (model.cc).
-Model model_of(const Report& answer);
+Judgement judge(const Report& answer);  // verdict.cc
 
 // `access` is for the commands that the text advises.
 std::string as_text(const Report& report, const ControllerAccess& access);
@@ -33,12 +29,9 @@ void add_keys(Json& json, const Report& report);
 // Advises the command that explains an offline partition.
 std::string offline_advice(const Report& report, const ControllerAccess& access);
 
-// The part about moves of replicas, marks, throttles, and the rules for topics (print_moves.cc).
-
-// Returns an empty text if there is nothing to show.
-std::string moves_and_rules_text(const Report& report);
-// Adds the keys "moves", "topic_rules" and "own_cluster_configs" to the open object.
-void add_moves_and_rules_keys(Json& json, const Report& report);
+// The lines about moves of replicas, marks, throttles, and the rules for topics (print_moves.cc); empty if there are
+// none.
+std::string moves_and_rules_text(const core::Report& values);
 
 // Shows the status again and again (watch.cc).
 // An error of a controller is shown in place of the status. Returns an ExitCode when the output cannot be written.

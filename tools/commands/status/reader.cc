@@ -14,16 +14,15 @@
 #include "engine/base/parse_number.h"
 #include "engine/core/control/configs/topic_matches.h"
 #include "engine/core/metadata_version.h"
-#include "engine/core/node/requests/status.h"
-#include "engine/core/node/requests/status_of_moves.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/runtime/assert.h"
-#include "tools/commands/status/rule_counts.h"
 #include "tools/lib/client/addresses.h"
 #include "tools/lib/client/lost_metadata.h"
 
 namespace hayward::tools::status {
 namespace {
+
+using messages::HaywardStatusResponse;
 
 std::unexpected<std::string> status_refused(const std::string& address, ErrorCode error) {
   return std::unexpected(
@@ -33,10 +32,11 @@ std::unexpected<std::string> status_refused(const std::string& address, ErrorCod
 }
 
 std::expected<void, std::string> ask_hayward(Report& report) {
-  const auto answer = report.client->call<Values>(messages::HaywardStatusRequest{}, 0);
+  const auto answer = report.client->call<HaywardStatusResponse>(messages::HaywardStatusRequest{}, 0);
   if (!answer) return std::unexpected(answer.error());
   if (answer->error_code != ErrorCode::none) return status_refused(report.address, answer->error_code);
-  report.values = *answer;
+  core::Report& values = report.values;
+  static_cast<HaywardStatusResponse&>(values) = *answer;
   if (answer->unapplied_records > 0) {
     report.why_no_metadata =
         counted(answer->unapplied_records, "record of the log is applied when a leader has confirmed it",
@@ -44,6 +44,8 @@ std::expected<void, std::string> ask_hayward(Report& report) {
   } else if (answer->log_end_offset == Offset{0}) {
     report.why_no_metadata = "the log of this node is empty";
   }
+  values.knows_metadata = report.why_no_metadata.empty();
+  if (!values.knows_metadata) values.below_min_isr_count = values.at_min_isr_count = values.assumed_min_isr_count = -1;
   return {};
 }
 
@@ -80,7 +82,7 @@ std::expected<Report, std::string> ask_controller(const std::string& address, in
   return report;
 }
 
-void set_unknown(Values& values) {
+void set_unknown(core::Report& values) {
   values.epoch = Epoch{-1};
   values.log_start_offset = values.log_end_offset = values.flushed_offset = no_offset;
   values.uptime_ms = -1;
@@ -88,8 +90,8 @@ void set_unknown(Values& values) {
 }
 
 void add_quorum_view(Report& report, const QuorumView& view) {
-  Values& values = report.values;
-  Arena& arena = *report.arena;
+  core::Report& values = report.values;
+  Arena& arena = *values.arena;
   values.cluster_id = arena.copy(view.cluster_id);
   values.leader_id = view.leader;
   values.epoch = view.epoch;
@@ -126,46 +128,25 @@ void add_own_node(Report& report, const Leader& leader) {
   }
 }
 
-void add_rules(Report& report, const core::Image& image, const core::MovesReport& moves) {
+void add_image(core::Report& values, const core::Image& image) {
   core::TopicRules rules;
-  core::add_moves_and_rules(moves, rules.show({}, image.configs()), *report.arena, report.values);
-  core::add_own_cluster_configs(image.configs(), *report.arena, report.values);
-  for (const std::string_view name : core::topic_rule_keys) {
-    const core::TopicRule* rule = rules.in_force(name, {}, image.configs());
-    if (rule == nullptr || !rule->pattern) continue;
+  core::add_metadata(image, rules, {}, values);
+  for (core::Report::TopicRule& row : values.topic_rules) {
+    if (!row.can_be_counted) continue;
+    const core::TopicRule* rule = rules.in_force(row.name, {}, image.configs());
     core::TopicMatches count;
     for (int slice = 0; slice < slices_of_one_status && count.next; ++slice)
       core::count_matches(*rule->pattern, image.topics(), {}, count);
-    report.rule_counts[std::string(name)] = {static_cast<std::int64_t>(count.matched),
-                                             static_cast<std::int64_t>(count.checked)};
+    row.matched_topics = static_cast<std::int64_t>(count.matched);
+    row.checked_topics = static_cast<std::int64_t>(count.checked);
   }
 }
 
-void add_image(Report& report, const core::Image& image) {
-  Values& values = report.values;
-  Arena& arena = *report.arena;
-  const auto& topics = image.topics();
-  values.metadata_version = image.features().level(core::metadata_version_feature);
-  core::Report of_image;
-  core::add_metadata(image, of_image);
-  core::add_partition_status(of_image, arena, values);
-  add_rules(report, image, of_image.moves);
-  for (const auto& [id, broker] : image.cluster().brokers()) {
-    auto& row = values.brokers.push_back(arena);
-    row.id = id;
-    row.epoch = broker.epoch;
-    row.fenced = broker.fenced;
-    row.in_controlled_shutdown = broker.in_controlled_shutdown;
-    if (!broker.endpoints.empty()) {
-      row.host = arena.copy(broker.endpoints.front().host);
-      row.port = broker.endpoints.front().port;
-    }
-    if (broker.rack) row.rack = arena.copy(*broker.rack);
-    row.leader_count = static_cast<std::int32_t>(topics.led_by(id).size());
-    row.replica_count = static_cast<std::int32_t>(topics.replica_of(id).size());
-    row.directory_count = static_cast<std::int32_t>(broker.log_dirs.size());
-    if (broker.cordoned_log_dirs) row.cordoned_count = static_cast<std::int32_t>(broker.cordoned_log_dirs->size());
-  }
+// Only the active controller detects crashes, and a standby's setting can differ from it.
+std::string_view crash_detection_of(const Report& report) {
+  if (report.java_leads) return "off";
+  if (report.of_leader != nullptr) return crash_detection_of(*report.of_leader);
+  return report.values.is_active ? report.values.crash_detection : "";
 }
 
 }  // namespace
@@ -192,7 +173,7 @@ std::expected<Report, std::string> StatusReader::choose() {
 
 void StatusReader::ask_leader(Report& of_standby) const {
   constexpr int leader_ms = 500;  // the report is useful without its answer
-  const Values& values = of_standby.values;
+  const core::Report& values = of_standby.values;
   const auto leader =
       std::ranges::find_if(values.voters, [&](const auto& voter) { return voter.id == values.leader_id; });
   if (leader == values.voters.end() || leader->id == values.node_id) return;
@@ -207,6 +188,7 @@ void StatusReader::ask_leader(Report& of_standby) const {
 std::expected<Report, std::string> StatusReader::complete(Report report) {
   if (report.is_java()) java_.complete(report, options_, cluster_id_);
   else ask_leader(report);
+  report.values.crash_detection = crash_detection_of(report);
   const std::string_view found = report.values.cluster_id;
   if (cluster_id_.empty() || found.empty() || found == cluster_id_) return report;
   return std::unexpected(
@@ -238,6 +220,28 @@ std::expected<Report, std::string> StatusReader::read_active() {
   return complete(std::move(*report));
 }
 
+void count_rule_matches(Report& report, const LeaderSearchOptions& options, int most_slices) {
+  auto& rules = report.values.topic_rules;
+  if (report.is_java() || !report.why_no_metadata.empty()) return;
+  if (std::ranges::none_of(rules, &core::Report::TopicRule::can_be_counted)) return;
+  // Another request on the report's own connection would overwrite the texts of the report.
+  auto client = Client::connect(report.address, options.timeout_of_one_ms(), options.security);
+  if (!client) return;
+  for (core::Report::TopicRule& rule : rules) {
+    if (!rule.can_be_counted) continue;
+    messages::HaywardStatusRequest request;
+    request.rule_to_count = rule.name;
+    for (int slice = 0; slice < most_slices && request.first_topic_to_count >= 0; ++slice) {
+      const auto answer = client->call<HaywardStatusResponse>(request, 0);
+      if (!answer || answer->checked_topics < 0) break;
+      if (slice == 0) rule.matched_topics = rule.checked_topics = 0;
+      rule.matched_topics += answer->matched_topics;
+      rule.checked_topics += answer->checked_topics;
+      request.first_topic_to_count = answer->next_topic_to_count;
+    }
+  }
+}
+
 void JavaReader::complete(Report& report, const LeaderSearchOptions& options, const std::string& cluster_id) {
   HAYWARD_ASSERT(report.is_java(), "Hayward's own status is complete");
   set_unknown(report.values);
@@ -252,7 +256,7 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options, co
   auto leader = find_leader(source.search);
   if (!leader) {
     report.values.is_active = false;
-    report.values.problems.push_back(*report.arena, report.arena->copy(leader.error().line));
+    report.values.problems.push_back(*report.values.arena, report.values.arena->copy(leader.error().line));
     report.why_no_metadata = "Java's controller tells it only through the leader of the quorum";
     return;
   }
@@ -276,10 +280,10 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options, co
 void JavaReader::add_metadata(Report& report, const recovery::BackupOptions& source) {
   try {
     if (copy_ == nullptr) copy_ = std::make_unique<recovery::PrivateCopy>();
-    add_image(report, recovery::Metadata(copy_->fetch(source)).image);
-    report.values.cluster_id = report.arena->copy(source.cluster_id);  // the leader has accepted it
-  } catch (const std::runtime_error& error) {                          // Stop, or an error of std::filesystem
-    copy_.reset();                                                     // the next leader may have another history
+    add_image(report.values, recovery::Metadata(copy_->fetch(source)).image);
+    report.values.cluster_id = report.values.arena->copy(source.cluster_id);  // the leader has accepted it
+  } catch (const std::runtime_error& error) {                                 // Stop, or an error of std::filesystem
+    copy_.reset();  // the next leader may have another history
     report.why_no_metadata = std::string("cannot read the metadata log: ") + error.what();
   }
 }

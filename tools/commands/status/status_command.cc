@@ -10,7 +10,6 @@
 #include "tools/commands/commands.h"
 #include "tools/commands/status/print.h"
 #include "tools/commands/status/reader.h"
-#include "tools/commands/status/rule_counts.h"
 #include "tools/commands/wait_flag.h"
 #include "tools/lib/base/disk.h"
 #include "tools/lib/base/wait.h"
@@ -68,15 +67,15 @@ StatusResult judge_status(const std::expected<status::Report, std::string>& repo
     return {exit_failed, fmt::format("{} offline; {}", counted(offline, "partition is", "partitions are"),
                                      status::offline_advice(*report, options.search))};
   }
-  const status::Model model = status::model_of(*report);
-  if (!model.problems.empty() && (model.problems.front().severe || !options.fail_if_unhealthy))
-    return {exit_failed, fmt::format("{}: {}", model.verdict, model.problems.front().text)};
-  if (const std::int64_t assumed = model.report.min_isr.assumed; assumed > 0) {
+  const status::Judgement found = status::judge(*report);
+  if (!found.problems.empty() && (found.problems.front().severe || !options.fail_if_unhealthy))
+    return {exit_failed, fmt::format("{}: {}", found.verdict, found.problems.front().text)};
+  if (const std::int64_t assumed = report->values.assumed_min_isr_count; assumed > 0) {
     return status_is_unknown(options, counted(assumed, "partition lacks", "partitions lack") +
                                           " a replica, and only the brokers' files have min.insync.replicas. Store it "
                                           "as a default of the cluster");
   }
-  return model.blind_spot.empty() ? StatusResult{} : status_is_unknown(options, model.blind_spot);
+  return found.blind_spot.empty() ? StatusResult{} : status_is_unknown(options, found.blind_spot);
 }
 
 // A standby can be behind or cut off, so only the active controller can say that all is well.

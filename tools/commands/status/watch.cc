@@ -17,7 +17,6 @@
 #include "engine/host/ring/wall_clock.h"
 #include "tools/commands/status/print.h"
 #include "tools/commands/status/reader.h"
-#include "tools/commands/status/rule_counts.h"
 #include "tools/lib/base/disk.h"
 #include "tools/lib/base/time_text.h"
 #include "tools/server/process/report_error.h"

@@ -34,7 +34,7 @@ std::string why_hidden(std::string_view reason) {
       reason);
 }
 
-void hide_rule(core::ShownTopicRule& rule) {
+void hide_rule(core::Report::TopicRule& rule) {
   // A misspelled key and the reason for a fault can both contain the name of a topic.
   if (!core::is_topic_rule(rule.name)) rule.name = hidden_text;
   if (!rule.problem.empty()) rule.problem = "is faulty";
@@ -62,12 +62,9 @@ Disclosure disclosure_of(const config::ServerConfig& config) {
 }
 
 void hide_names(core::Report& report) {
-  report.troubled.clear();
-  report.topics_below_min_isr.clear();
-  report.topics_at_min_isr.clear();
-  report.moves.moves.clear();
-  report.moves.throttled_topics.clear();
-  for (core::ShownTopicRule& rule : report.topic_rules) hide_rule(rule);
+  core::keep_topics(report, [](std::string_view) { return false; });
+  report.own_cluster_configs = {};
+  for (core::Report::TopicRule& rule : report.topic_rules) hide_rule(rule);
 }
 
 // With mTLS, a subject is the name of a user, and a trust store can have the certificates of clients. Only an

@@ -28,9 +28,9 @@ std::string why_not_ready(const Status& status) {
     return fmt::format("a write to the metadata log has taken {} s so far",
                        (status.now_ns - unwritten_since_ns) / second_ns);
   }
-  if (report.state == "leader") return report.active ? "" : "this leader cannot commit yet";
-  if (report.leader == no_node || !report.has_recent_leader) return "no leader of the quorum answers";
-  const ReplicaView* self = status.quorum ? status.quorum->find(report.node) : nullptr;
+  if (report.state == "leader") return report.is_active ? "" : "this leader cannot commit yet";
+  if (report.known_leader == no_node || !report.has_recent_leader) return "no leader of the quorum answers";
+  const ReplicaView* self = status.quorum ? status.quorum->find(report.node_id) : nullptr;
   if (self != nullptr && self->state != ReplicaState::current) {
     return counted(self->lag, "record of the leader's log is", "records of the leader's log are") + " missing";
   }
@@ -74,7 +74,7 @@ HttpResponse may_stop_page(const Status& status) {
   if (!status.quorum || status.now_ns - status.report->at.mono.ns > stuck_after_ns) {
     return no("no: no leader of the quorum answers");
   }
-  const NodeId self = status.report->node;
+  const NodeId self = status.report->node_id;
   if (status.quorum->find(self) == nullptr) return yes("yes: the leader does not know this node");
   return {.later = [view = *status.quorum, self] { return may_stop_if_others_answer(view, self); }};
 }

@@ -33,9 +33,10 @@ std::string camel_case(std::string_view feature) {
 
 void add_controller(const Status& status, MetricsText& text) {
   const core::Report& report = *status.report;
-  const std::size_t fenced = report.fenced_brokers();
+  const auto fenced = std::ranges::count_if(report.brokers, &core::Report::Broker::fenced);
   // Like Kafka, count a broker as shutting down until it registers again, even after its process has ended.
-  const auto stopping = std::ranges::count_if(report.brokers, [](const auto& broker) { return broker.shutting_down; });
+  const auto stopping =
+      std::ranges::count_if(report.brokers, [](const auto& broker) { return broker.in_controlled_shutdown; });
   std::uint64_t leader_changes = 0;
   for (const std::uint64_t count : report.leader_change_counts) leader_changes += count;
   // Usually, compute the lag at the time of the report, because the age of the report (up to two seconds) is not a lag.
@@ -43,17 +44,17 @@ void add_controller(const Status& status, MetricsText& text) {
   const bool is_stuck = status.now_ns - report.at.mono.ns > stuck_after_ns;
   const std::int64_t at_ms = is_stuck ? status.now_wall_ms : report.at.wall_ms;
   const std::int64_t applied_lag_ms =
-      report.active ? 0 : std::max<std::int64_t>(0, at_ms - report.last_applied_wall_ms);
+      report.is_active ? 0 : std::max<std::int64_t>(0, at_ms - report.last_applied_wall_ms);
   const auto gauge = [&text](std::string_view name, std::string_view help, auto value) {
     text.gauge("kafka_controller_kafkacontroller_" + std::string(name), help, value);
   };
-  gauge("activecontrollercount", "1 if this node is the active controller, else 0", int{report.active});
-  gauge("activebrokercount", "Registered brokers that are not fenced", report.brokers.size() - fenced);
+  gauge("activecontrollercount", "1 if this node is the active controller, else 0", int{report.is_active});
+  gauge("activebrokercount", "Registered brokers that are not fenced", std::ssize(report.brokers) - fenced);
   gauge("fencedbrokercount", "Registered brokers that are fenced", fenced);
   gauge("controlledshutdownbrokercount", "Brokers in a controlled shutdown", stopping);
-  gauge("globaltopiccount", "Topics", report.topics);
-  gauge("globalpartitioncount", "Partitions", report.partitions);
-  gauge("offlinepartitionscount", "Partitions without a leader", report.offline);
+  gauge("globaltopiccount", "Topics", report.topic_count);
+  gauge("globalpartitioncount", "Partitions", report.partition_count);
+  gauge("offlinepartitionscount", "Partitions without a leader", report.offline_count);
   gauge("preferredreplicaimbalancecount", "Partitions whose leader is not the first replica", report.imbalanced);
   gauge("metadataerrorcount", "Errors while applying metadata; Hayward ends at the first one", 0);
   gauge("ignoredstaticvoters", "1 if controller.quorum.voters is ignored, else 0", int{report.static_voters_ignored});
@@ -68,14 +69,14 @@ void add_controller(const Status& status, MetricsText& text) {
   events.add(status.controller.event_work);
   gauge("eventqueueoperationsstartedcount", "Events that the controller has begun to handle", events.count());
   // The JMX exporter rules in Bitnami's charts add "_value" to the names of the following three metrics.
-  gauge("activecontrollercount_value", "Same as the metric without _value", int{report.active});
-  gauge("offlinepartitionscount_value", "Same as the metric without _value", report.offline);
+  gauge("activecontrollercount_value", "Same as the metric without _value", int{report.is_active});
+  gauge("offlinepartitionscount_value", "Same as the metric without _value", report.offline_count);
   gauge("preferredreplicaimbalancecount_value", "Same as the metric without _value", report.imbalanced);
 
   text.family("kafka_controller_kafkacontroller_brokerregistrationstate", "gauge",
               "10: the broker is fenced, 20: in a controlled shutdown, 30: active");
   for (const auto& broker : report.brokers) {
-    const int state = broker.fenced ? 10 : broker.shutting_down ? 20 : 30;
+    const int state = broker.fenced ? 10 : broker.in_controlled_shutdown ? 20 : 30;
     text.sample(state, label("broker", std::to_string(broker.id.value)));
   }
   const auto elections = [&text](std::string_view name, std::string_view help, std::uint64_t value) {
@@ -93,9 +94,10 @@ void add_controller(const Status& status, MetricsText& text) {
 void add_heartbeat_ages(const Status& status, MetricsText& text) {
   text.family("kafka_controller_kafkacontroller_timesincelastheartbeatreceivedms", "gauge",
               "Age of a broker's last heartbeat, at most the session timeout; only on the active controller");
-  if (!status.report->active) return;
+  if (!status.report->is_active) return;
+  const std::int64_t session_ms = status.report->session_ms;
   for (const auto& broker : status.report->brokers) {
-    text.sample(std::min(broker.lease_age_ms.value_or(status.session_ms), status.session_ms),
+    text.sample(broker.lease_age_ms < 0 ? session_ms : std::min(broker.lease_age_ms, session_ms),
                 label("broker", std::to_string(broker.id.value)));
   }
 }
@@ -158,7 +160,7 @@ void add_raft(const Status& status, MetricsText& text) {
   const Distribution& commit = recent.series[static_cast<std::size_t>(Series::commit)];
   const Distribution& loop = recent.series[static_cast<std::size_t>(Series::controller_loop)];
   const bool leads = report.state == "leader";
-  const auto voted = leads || report.state == "candidate" ? report.node : report.voted;
+  const auto voted = leads || report.state == "candidate" ? report.node_id : report.voted;
   const double rate =
       recent.length_ns == 0 ? 0 : static_cast<double>(recent.appended) * 1e9 / static_cast<double>(recent.length_ns);
   const double idle =
@@ -173,15 +175,15 @@ void add_raft(const Status& status, MetricsText& text) {
     const auto gauge = [&](std::string_view name, std::string_view help, auto value) {
       text.gauge(prefix + std::string(name), help, value);
     };
-    gauge("current_leader", "Id of the leader; -1: not known", report.leader.value);
+    gauge("current_leader", "Id of the leader; -1: not known", report.known_leader.value);
     gauge("current_vote", "Id for which this node has voted; -1: none", voted.value);
     gauge("current_epoch", "Epoch of the quorum", report.epoch.value);
     gauge("high_watermark", "All records below this offset are committed", report.high_watermark.value);
-    gauge("log_end_offset", "End of the log", report.log_end.value);
+    gauge("log_end_offset", "End of the log", report.log_end_offset.value);
     gauge("log_end_epoch", "Epoch of the last record", report.last_epoch.value);
     gauge("number_of_voters", "Voters", report.voters.size());
     gauge("number_unknown_voter_connections", "Voters without a known address",
-          std::ranges::count(report.voters, "", &core::Report::Replica::address));
+          std::ranges::count_if(report.voters, [](const auto& voter) { return core::listener_of(voter).empty(); }));
     gauge("append_records_rate", "Records per second that this leader appends", leads ? rate : 0);
     gauge("fetch_records_rate", "Records per second that this follower fetches", leads ? 0 : rate);
     gauge("commit_latency_avg", "From the append until the commit, in ms", leads ? commit.mean_ms() : no_value);
@@ -221,20 +223,20 @@ void add_raft_channel(const metrics::PeerMetrics& peers, MetricsText& text) {
 void add_metadata(const Status& status, MetricsText& text) {
   const core::Report& report = *status.report;
   text.family("kafka_server_metadataloader_finalizedlevel", "gauge", "Finalized level of each feature");
-  std::int16_t metadata_version = -1;
   for (const auto& [feature, level] : report.features) {
-    if (feature == "metadata.version") metadata_version = level;
     if (feature != "kraft.version" || level > 0) text.sample(level, label("featureName", camel_case(feature)));
   }
-  text.gauge("kafka_server_metadataloader_currentmetadataversion", "Finalized metadata.version", metadata_version);
-  text.gauge("kafka_server_metadataloader_currentcontrollerid", "Id of the leader; -1: not known", report.leader.value);
+  text.gauge("kafka_server_metadataloader_currentmetadataversion", "Finalized metadata.version",
+             report.metadata_version > 0 ? report.metadata_version : -1);
+  text.gauge("kafka_server_metadataloader_currentcontrollerid", "Id of the leader; -1: not known",
+             report.known_leader.value);
   text.gauge("kafka_server_snapshotemitter_latestsnapshotgeneratedbytes", "Size of the newest snapshot",
              report.snapshot ? report.snapshot->second : 0);
   const std::string log = R"(partition="0",topic="__cluster_metadata")";
   text.family("kafka_log_log_logendoffset", "gauge", "End of the log");
-  text.sample(report.log_end.value, log);
+  text.sample(report.log_end_offset.value, log);
   text.family("kafka_log_log_logstartoffset", "gauge", "Start of the log");
-  text.sample(report.log_start.value, log);
+  text.sample(report.log_start_offset.value, log);
 }
 
 }  // namespace

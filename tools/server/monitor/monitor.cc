@@ -103,7 +103,7 @@ std::shared_ptr<const Snapshot> Monitor::make_snapshot() {
 void Monitor::tick() {
   while (snapshots_.pop(snapshot_)) {
   }
-  history_.update(mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end.value);
+  history_.update(mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end_offset.value);
   surveys_.update(mono_ns());
   if (!wanted_.exchange(true)) wake_();
   if (!facts_.show_in_jvm || mono_ns() - snapshot_->report.at.mono.ns > stuck_after_ns) return;
@@ -119,8 +119,6 @@ Status Monitor::status_now() const {
           .report = &snapshot_->report,
           .quorum = snapshot_->quorum ? &*snapshot_->quorum : nullptr,
           .events = {},
-          .version = facts_.version,
-          .session_ms = facts_.session_ms,
           .why_hidden = facts_.disclosure.why_hidden,
           .now_ns = mono_ns(),
           .now_wall_ms = ring::system_wall_ms()};

@@ -40,8 +40,6 @@ HttpResponse json_error(unsigned status, std::string_view text);
 class Monitor {
  public:
   struct Facts {
-    std::string version;
-    std::int64_t session_ms = 0;                         // broker.session.timeout.ms
     std::function<std::vector<LogEvent>()> last_events;  // called on the HTTP thread
     std::shared_ptr<net::LimitLog> limit_log;
     Disclosure disclosure;

@@ -9,9 +9,9 @@
 #include <map>
 #include <string>
 
+#include "engine/base/parse_number.h"
 #include "schemas/messages/api_keys.h"
 #include "tools/server/monitor/metrics_text.h"
-#include "tools/server/monitor/moves_and_rules.h"
 #include "tools/server/monitor/status.h"
 #include "tools/server/monitor/status_model.h"
 
@@ -83,8 +83,8 @@ void add_brokers(const core::Report& report, MetricsText& text) {
   text.family("hayward_broker_lease_age_seconds", "gauge",
               "Time since the last heartbeat of a broker; only on the active controller");
   for (const core::Report::Broker& broker : report.brokers) {
-    if (!broker.lease_age_ms) continue;
-    text.sample(static_cast<double>(*broker.lease_age_ms) / 1000, label("broker", std::to_string(broker.id.value)));
+    if (broker.lease_age_ms < 0) continue;
+    text.sample(static_cast<double>(broker.lease_age_ms) / 1000, label("broker", std::to_string(broker.id.value)));
   }
 }
 
@@ -94,7 +94,7 @@ void add_watch(const core::Report& report, MetricsText& text) {
              report.watched_brokers);
   text.gauge("hayward_unwatched_brokers",
              "Unfenced brokers whose crash would not be noticed at once; only on the active controller",
-             report.unwatched_brokers);
+             report.unwatched_brokers.size());
   text.gauge("hayward_stalled_brokers",
              "Brokers that send heartbeats, but have not applied new metadata for a session; only on the active "
              "controller",
@@ -124,23 +124,51 @@ void add_quorum(const Status& status, MetricsText& text) {
              report.brokers_ahead);
   text.gauge("hayward_history_conflict", "1 if the log of a leader contradicts the log of this node",
              report.history_conflict.empty() ? 0 : 1);
-  text.gauge("hayward_missing_replicas", "Replicas that are not in sync", report.missing_replicas);
+  text.gauge("hayward_missing_replicas", "Replicas that are not in sync", report.missing_replica_count);
   text.gauge("hayward_metadata_stale", "1 if no leader confirms this node's figures of brokers and partitions",
-             is_stale(report) || !report.knows_metadata() ? 1 : 0);
+             is_stale(report) || !report.knows_metadata ? 1 : 0);
   text.gauge(
       "hayward_below_min_isr_partitions",
       "Partitions with a leader whose ISR is too small: producers with acks=all fail, and consumers get no new records",
-      report.min_isr.below);
+      report.below_min_isr_count);
   text.gauge("hayward_at_min_isr_partitions", "Partitions that lack a replica, and have exactly their minimum ISR",
-             report.min_isr.at);
+             report.at_min_isr_count);
   text.gauge("hayward_assumed_min_isr_partitions",
              "Partitions that lack a replica, and whose minimum ISR only the brokers' files know; 1 is assumed",
-             report.min_isr.assumed);
-  text.gauge("hayward_reassigning_partitions", "Partitions whose replicas are being moved", report.reassigning);
+             report.assumed_min_isr_count);
+  text.gauge("hayward_reassigning_partitions", "Partitions whose replicas are being moved", report.moving_count);
   text.gauge("hayward_open_write_age_seconds", "Age of the open write to the metadata log or to quorum-state; 0: none",
              static_cast<double>(report.open_write_ms) / 1000);
   text.gauge("hayward_report_age_seconds", "Age of these numbers; it grows while the controller does not answer",
              static_cast<double>(status.now_ns - report.at.mono.ns) / 1e9);
+}
+
+void add_moves_and_rules(const core::Report& report, MetricsText& text) {
+  text.family("hayward_draining_broker_replicas", "gauge", "Replicas that a broker with the mark hayward.drain has");
+  for (const auto& broker : report.marked_brokers) {
+    if (broker.draining) text.sample(broker.replica_count, label("broker", std::to_string(broker.id.value)));
+  }
+  text.family("hayward_demoted_broker_leaders", "gauge", "Partitions that a broker with the mark hayward.demote leads");
+  for (const auto& broker : report.marked_brokers) {
+    if (broker.demoted) text.sample(broker.leader_count, label("broker", std::to_string(broker.id.value)));
+  }
+  text.gauge("hayward_moving_mark", "1 while `hayward replicas` is at work, or after it was interrupted",
+             report.has_moving_mark ? 1 : 0);
+  text.gauge("hayward_forgotten_throttles", "Topics that throttle the replication of partitions that are not moving",
+             report.forgotten_throttle_count);
+  text.family("hayward_topic_rule", "gauge",
+              "The settings hayward.topics.* that are set: the number, 1 for a pattern or a hidden number, or 0 "
+              "if it is turned off");
+  for (const core::Report::TopicRule& rule : report.topic_rules) {
+    if (!rule.is_obeyed) continue;
+    const bool is_pattern = rule.name == core::protected_topics_key || rule.name == core::topic_name_pattern_key;
+    const std::int64_t value =
+        is_pattern ? (rule.value.empty() ? 0 : 1) : parse_integer(rule.value).value_or(rule.value.empty() ? 0 : 1);
+    text.sample(value, label("name", rule.name) + "," + label("source", rule.source));
+  }
+  text.gauge("hayward_faulty_topic_rules",
+             "Settings hayward.* that are invalid, have no effect, or are probably a mistake",
+             count_faulty_rules(report));
 }
 
 void add_process(MetricsText& text) {
@@ -192,9 +220,8 @@ void add_own_metrics(const Status& status, MetricsText& text) {
   add_watch(report, text);
   add_quorum(status, text);
   add_moves_and_rules(report, text);
-  text.gauge(
-      "process_start_time_seconds", "When the process started, since 1970",
-      static_cast<double>(report.at.wall_ms) / 1000 - static_cast<double>(report.at.mono - report.started) / 1e9);
+  text.gauge("process_start_time_seconds", "When the process started, since 1970",
+             static_cast<double>(report.at.wall_ms - report.uptime_ms) / 1000);
   add_process(text);
 }
 

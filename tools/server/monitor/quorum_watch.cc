@@ -1,6 +1,7 @@
 // See quorum_watch.h.
 #include "tools/server/monitor/quorum_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "schemas/messages/describe_quorum_request.h"
@@ -22,43 +23,38 @@ net::PeersConfig without_metrics(net::PeersConfig config) {
   return config;
 }
 
-constexpr std::string_view metadata_topic = "__cluster_metadata";
-
 // Sets the address of each voter in `view`. A voter can have several listeners; the address is that of the listener to
 // which this node connects.
 void add_addresses(const core::Report& report, QuorumView& view) {
   for (auto& voter : view.voters) {
     for (const auto& known : report.voters) {
-      if (known.id == voter.id) voter.address = known.address;
+      if (known.id == voter.id) voter.address = core::listener_of(known);
     }
   }
 }
 
-QuorumView own_view(const core::Report& report) {
-  Arena arena;
-  DescribeQuorumResponse response;
-  auto& topic = response.topics.push_back(arena);
-  topic.topic_name = metadata_topic;
-  auto& partition = topic.partitions.push_back(arena);
-  partition.leader_id = report.leader;
-  partition.leader_epoch = report.epoch;
-  partition.high_watermark = report.high_watermark;
-  const auto state_of = [](const core::Report::Replica& replica) {
-    DescribeQuorumResponse::ReplicaState state;
-    state.replica_id = replica.id;
-    state.log_end_offset = replica.log_end;
-    state.last_fetch_timestamp = replica.last_fetch_wall_ms;
-    state.last_caught_up_timestamp = replica.last_caught_up_wall_ms;
-    return state;
-  };
-  for (const auto& voter : report.voters) partition.current_voters.push_back(arena, state_of(voter));
-  for (const auto& observer : report.observers) partition.observers.push_back(arena, state_of(observer));
-  QuorumView view = make_view(response, quorum_patience_ms);
-  add_addresses(report, view);
+}  // namespace
+
+QuorumView view_of(const core::Report& report) {
+  QuorumView view;
+  view.leader = report.leader_id;
+  view.epoch = report.epoch;
+  view.high_watermark = report.high_watermark.value;
+  view.log_end = report.log_end_offset.value;
+  for (const core::Report::Voter& voter : report.voters) {
+    const bool leads = voter.id == view.leader;
+    ReplicaView& row = view.voters.emplace_back();
+    row.id = voter.id;
+    row.voter = true;
+    row.address = core::listener_of(voter);
+    row.log_end = voter.log_end_offset.value;
+    row.lag = std::max<std::int64_t>(0, view.log_end - std::max<std::int64_t>(0, row.log_end));
+    if (leads || voter.last_fetch_age_ms >= 0) row.fetched_ago_ms = leads ? 0 : voter.last_fetch_age_ms;
+    if (voter.caught_up_age_ms >= 0) row.caught_up_ago_ms = voter.caught_up_age_ms;
+    row.state = leads ? ReplicaState::leader : state_of(row, quorum_patience_ms);
+  }
   return view;
 }
-
-}  // namespace
 
 QuorumWatch::QuorumWatch(ring::Port& port, net::Resolver& resolver, net::PeersConfig config)
     : peers_(port, resolver, without_metrics(std::move(config)),
@@ -67,10 +63,10 @@ QuorumWatch::QuorumWatch(ring::Port& port, net::Resolver& resolver, net::PeersCo
 std::optional<QuorumView> QuorumWatch::update(const core::Report& report) {
   if (report.state == "leader") {
     of_leader_.reset();
-    return own_view(report);
+    return view_of(report);
   }
   if (!asking_ && report.leader_endpoint) ask_leader(report);
-  if (of_leader_ && of_leader_->leader != report.leader) of_leader_.reset();
+  if (of_leader_ && of_leader_->leader != report.known_leader) of_leader_.reset();
   if (!of_leader_) return std::nullopt;
   QuorumView view = *of_leader_;
   add_addresses(report, view);
@@ -84,7 +80,7 @@ void QuorumWatch::ask_leader(const core::Report& report) {
   Writer writer(body);
   encode(writer, request, version);
   asking_ = true;
-  peers_.send({.peer = report.leader,
+  peers_.send({.peer = report.known_leader,
                .endpoint = *report.leader_endpoint,
                .api_key = DescribeQuorumRequest::api_key,
                .api_version = version,

@@ -14,6 +14,9 @@ namespace hayward::tools {
 // A voter whose last fetch is older than this does not count as up to date. `hayward quorum` uses the same limit.
 inline constexpr std::int64_t quorum_patience_ms = 3000;
 
+// The states of the voters. `report` must have the leader's figures for them.
+QuorumView view_of(const core::Report& report);
+
 class QuorumWatch {
  public:
   QuorumWatch(ring::Port& port, net::Resolver& resolver, net::PeersConfig config);

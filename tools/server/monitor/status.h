@@ -41,8 +41,6 @@ struct Status {
   const core::Report* report;     // never null; renewed about once a second while the controller answers
   const QuorumView* quorum;       // null: no leader answers
   std::vector<LogEvent> events;   // oldest first
-  std::string_view version;       // of this program
-  std::int64_t session_ms = 0;    // broker.session.timeout.ms
   std::string_view why_hidden{};  // see Disclosure
   std::int64_t now_ns = 0;
   std::int64_t now_wall_ms = 0;

@@ -3,13 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "engine/base/json.h"
 #include "engine/core/node/report.h"
 #include "tools/server/monitor/quorum/view.h"
 
@@ -21,25 +19,19 @@ struct Problem {
   std::string text;
 };
 
-// Returns the severe problems first. `of_quorum` comes from core::quorum_problems(), or from a search for Java's
-// leader. `voters` is empty if their states are not known.
-std::vector<Problem> find_problems(const core::Report& report, std::span<const std::string> of_quorum,
-                                   std::span<const ReplicaView> voters);
-void add_problems(Json& json, std::string_view key, std::span<const Problem> problems);
+// Returns the severe problems first. `voters` is empty if their states are not known.
+std::vector<Problem> find_problems(const core::Report& report, std::span<const ReplicaView> voters);
+std::size_t count_faulty_rules(const core::Report& report);
 
 // Without a leader, the node's metadata stands still, whatever happens to the brokers.
-inline bool is_stale(const core::Report& report) { return report.live_leader() == no_node; }
+inline bool is_stale(const core::Report& report) { return report.leader_id == no_node; }
 
 std::string_view role_text(const core::Report& report);
-// `session_ms` is broker.session.timeout.ms, or -1 if it is not known.
+// Only the leader knows the age of a heartbeat, so no broker is late in the report of a follower.
+bool is_late(const core::Report::Broker& broker, std::int64_t session_ms);
 std::string_view state_text(const core::Report::Broker& broker, std::int64_t session_ms);
 
 // Says why so many brokers are not watched. `tried` lists their addresses, or is empty if these are not known.
-std::string unwatched_text(std::size_t brokers, std::string_view tried, core::MissingProof missing);
-// Adds the object "crash_detection".
-void add_crash_detection(Json& json, const core::Report& report);
-
-// Adds the object "min_isr".
-void add_min_isr(Json& json, const core::Report& report);
+std::string unwatched_text(std::size_t brokers, std::string_view tried, std::int8_t missing_proof);
 
 }  // namespace hayward::tools

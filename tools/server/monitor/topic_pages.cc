@@ -131,7 +131,7 @@ std::optional<TopicPage> topic_page(const HttpQuery& query, const Disclosure& di
   // A survey reads the metadata itself, so only the one that can leave the names out may run. This comes before the
   // arguments are read, so that neither the answer nor its time tells which topics exist.
   if (!is_offline && !disclosure.shows_names()) return std::unexpected(json_error(403, disclosure.why_hidden));
-  if (!report.knows_metadata())
+  if (!report.knows_metadata)
     return std::unexpected(json_error(503, "Topics are not known until a leader has confirmed the log of this node."));
   if (is_offline) return offline_page(query, disclosure.shows_names());
   const auto filter = filter_of(query);

@@ -150,13 +150,13 @@ bool LossReporter::finish(const core::Node& node, const Time& now) {
 }
 
 void LossReporter::send(const core::Report& report, const messages::AssignReplicasToDirsRequest& request) {
-  if (!report.active && !report.leader_endpoint) return;
+  if (!report.is_active && !report.leader_endpoint) return;
   Buffer body(encoded_size(request, 0));
   Writer writer(body);
   encode(writer, request, 0);
   is_asking_ = true;
-  peers_.send({.peer = report.leader,
-               .endpoint = report.active ? own_endpoint(config_) : *report.leader_endpoint,
+  peers_.send({.peer = report.known_leader,
+               .endpoint = report.is_active ? own_endpoint(config_) : *report.leader_endpoint,
                .api_key = messages::AssignReplicasToDirsRequest::api_key,
                .body = std::move(body)});
 }

@@ -230,9 +230,7 @@ class Controller {
     std::function<void(std::string)> show_in_jvm;
     if (jvm_ != nullptr) show_in_jvm = [this](std::string text) { jvm_->show_metrics(std::move(text)); };
     monitor_ = std::make_unique<Monitor>(
-        shards_, Monitor::Facts{.version = build_name(),
-                                .session_ms = config_.node.broker_session_timeout_ms,
-                                .last_events = [this] { return out_.last(); },
+        shards_, Monitor::Facts{.last_events = [this] { return out_.last(); },
                                 .limit_log = limit_log_,
                                 .disclosure = disclosure_of(config_),
                                 .add_disk_metrics = [this](MetricsText& text) { disk_->add_metrics(text); },

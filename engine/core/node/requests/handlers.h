@@ -57,7 +57,7 @@ Outcome handle_vote(HandlerCall& call);
 Outcome handle_begin_quorum_epoch(HandlerCall& call);
 Outcome handle_end_quorum_epoch(HandlerCall& call);
 Outcome handle_describe_quorum(HandlerCall& call);
-Outcome handle_status(HandlerCall& call);
+Outcome handle_status(HandlerCall& call);  // status.cc
 Outcome handle_controller_registration(HandlerCall& call);
 Outcome handle_unregister_controller(HandlerCall& call);
 Outcome handle_update_features(HandlerCall& call);

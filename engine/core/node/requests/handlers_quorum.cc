@@ -8,7 +8,6 @@
 #include "engine/core/node/requests/api_versions.h"
 #include "engine/core/node/requests/handlers.h"
 #include "engine/core/node/requests/kraft_version.h"
-#include "engine/core/node/requests/status.h"
 #include "engine/core/raft/guards/leader_probe.h"
 #include "engine/core/raft/requests/begin_quorum_epoch.h"
 #include "engine/core/raft/requests/end_quorum_epoch.h"
@@ -83,28 +82,6 @@ Outcome handle_describe_quorum(HandlerCall& call) {
   Outcome outcome = refused ? std::move(*refused) : describe();
   outcome.not_controller = call.access == Decision::allowed && call.node.raft.quorum.leading() == nullptr;
   return outcome;
-}
-
-Outcome handle_status(HandlerCall& call) {
-  HaywardStatusRequest request;
-  if (auto refused = decode_request(call, request)) return std::move(*refused);
-  const auto may_describe = [&](std::string_view topic) {
-    return is_allowed(call.handler(), AclOperation::describe, ResourceType::topic, topic, IfDenied::silent);
-  };
-  HaywardStatusResponse response =
-      request.rule_to_count.empty() ? status(call.node, call.now) : count_of_rule(call.node, request, may_describe);
-  const auto keep_visible = [&](auto& items, auto topic_of) {
-    for (const auto& item : std::exchange(items, {})) {
-      if (may_describe(topic_of(item))) items.push_back(call.node.arena, item);
-    }
-  };
-  keep_visible(response.offline_partitions, [](std::string_view name) { return name.substr(0, name.rfind('-')); });
-  keep_visible(response.moves, [](const HaywardStatusResponse::Move& move) { return move.topic; });
-  keep_visible(response.throttled_topics, std::identity());
-  keep_visible(response.topics_below_min_isr, std::identity());
-  keep_visible(response.topics_at_min_isr, std::identity());
-  keep_visible(response.troubled_partitions, [](const auto& partition) { return partition.topic; });
-  return outcome_with(call, response, WaitFor::nothing);
 }
 
 Outcome handle_update_features(HandlerCall& call) {

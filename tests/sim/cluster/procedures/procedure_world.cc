@@ -180,7 +180,7 @@ void ProcedureWorld::set_voter(const Machine& controller, DirectoryId directory,
     const Machine* leader = active_controller();
     if (leader == nullptr) return "there is no leader";
     const core::Report status = report_of(*leader);
-    const bool is_listed = std::ranges::count(status.voters, add.voter_id, &core::Report::Replica::id) > 0;
+    const bool is_listed = std::ranges::count(status.voters, add.voter_id, &core::Report::Voter::id) > 0;
     if (is_listed == is_voter && !status.voter_change_pending) return "";
     operator_->close(1);
     operator_->send(1, frame, static_cast<Host>(leader->id()));

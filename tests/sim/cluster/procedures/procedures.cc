@@ -127,7 +127,7 @@ bool ProcedureWorld::recover() {
   });
   const auto end_of_log = [this](const auto& voter) {
     const core::Report status = report_of(*voter);
-    return std::pair(status.last_epoch, status.flushed);
+    return std::pair(status.last_epoch, status.flushed_offset);
   };
   Machine& newest = **std::ranges::max_element(machines_, {}, end_of_log);
   std::int32_t highest = 0;

@@ -50,7 +50,7 @@ function numberedPager(skipped, shown, total, noun, size) {
 function brokersView() {
   const pageSize = 100, {id, show: shown, sort} = here.options;
   const urgency = b => ['fenced', 'late', 'stopping', 'active'].indexOf(stateOf(b)), behind = b => b.replicas - b.in_sync - b.copying;
-  const byText = key => (a, b) => a[key].localeCompare(b[key], 'en', {numeric: true}), mostFirst = of => (a, b) => of(b) - of(a);
+  const byText = key => (a, b) => (a[key] ?? '').localeCompare(b[key] ?? '', 'en', {numeric: true}), mostFirst = of => (a, b) => of(b) - of(a);
   const orders = new Map(Object.entries({
     id: (a, b) => a.id - b.id, state: (a, b) => urgency(a) - urgency(b), host: byText('address'), rack: byText('rack'),
     leaders: mostFirst(b => b.leaders), replicas: mostFirst(b => b.replicas), behind: mostFirst(behind),
@@ -72,12 +72,12 @@ function brokersView() {
   if (shown === 'unwatched') {
     columns.splice(3, Infinity, ['crash detection', 'name', b => unwatched.get(b.id)]);
   } else if (status.leader === status.node) {
-    columns.push([heading('heartbeat', 'last heartbeat'), 'number spare', b => b.lease_age_ms !== null && duration(b.lease_age_ms) + ' ago']);
+    columns.push([heading('heartbeat', 'last heartbeat'), 'number spare', b => b.lease_age_ms >= 0 && duration(b.lease_age_ms) + ' ago']);
   }
   function content() {
     const found = status.brokers.filter(b => (!id || String(b.id) === id) && (shown !== 'troubled' || stateOf(b) !== 'active' || behind(b) > 0) &&
       (shown !== 'unwatched' || unwatched.has(b.id)) &&
-      (String(b.id) === searched() || hasSearchedText(b.address) || hasSearchedText(b.rack))).sort(orders.get(order));
+      (String(b.id) === searched() || hasSearchedText(b.address) || hasSearchedText(b.rack ?? ''))).sort(orders.get(order));
     const skipped = (Math.max(1, Math.min(parseInt(here.options.page) || 1, Math.ceil(found.length / pageSize))) - 1) * pageSize;
     const page = found.slice(skipped, skipped + pageSize);
     const nothing = status.brokers.length === 0 ? 'No broker has registered yet.' : id ? `Broker ${id} is not registered, or does not match.` :

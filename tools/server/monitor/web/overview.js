@@ -76,7 +76,7 @@ function showQuorum(s) {
 // The style for the state that the controller has named.
 const stateOf = b => ({'shutting down': 'stopping', 'heartbeat late': 'late'})[b.state_text] ?? b.state_text;
 function describe(b) {
-  const lease = b.lease_age_ms === null ? '' : `, last heartbeat ${duration(b.lease_age_ms)} ago`;
+  const lease = b.lease_age_ms < 0 ? '' : `, last heartbeat ${duration(b.lease_age_ms)} ago`;
   return `Broker ${b.id} at ${b.address}${b.rack ? ', rack ' + b.rack : ''}: ${b.state_text}${lease}, ` +
     `leads ${whole(b.leaders)} of ${count(b.replicas, 'replica')}`;
 }
@@ -92,7 +92,7 @@ function chooseTile(event) {
 }
 function showBrokerTiles({role, brokers, crash_detection: {mode, unwatched}}) {
   const of = state => brokers.filter(b => stateOf(b) === state).length;
-  const ages = brokers.filter(b => !b.fenced && b.lease_age_ms !== null).map(b => b.lease_age_ms);
+  const ages = brokers.filter(b => !b.fenced && b.lease_age_ms >= 0).map(b => b.lease_age_ms);
   put('broker-figures', [figure(of('active'), 'active', '', 'active'), figure(of('late'), 'heartbeat late', 'warn', 'late'),
     figure(of('stopping'), 'shutting down', '', 'stopping'), figure(of('fenced'), 'fenced', 'bad', 'fenced'),
     ages.length > 0 && html`<div><b>${duration(Math.max(...ages))}</b><span>oldest heartbeat</span></div>`]);

@@ -84,8 +84,9 @@ TEST_F(FenceCrashed, WithoutProofThatNoProxyIsBetweenTheLeaseDecides) {
   for (const auto& [path, missing] : paths) {
     scales = path;
     watch(1);
-    EXPECT_EQ(report().brokers[0].missing_proof, missing);
-    EXPECT_EQ(std::tuple(report().watched_brokers, report().unwatched_brokers), std::tuple(2u, 1u));
+    EXPECT_EQ(report().unwatched_brokers[0].id, NodeId{1});
+    EXPECT_EQ(static_cast<MissingProof>(report().unwatched_brokers[0].missing_proof), missing);
+    EXPECT_EQ(std::tuple(report().watched_brokers, report().unwatched_brokers.size()), std::tuple(2u, 1u));
     EXPECT_FALSE(fences(evidence(1)));
   }
   EXPECT_TRUE(log.contains("waiting for its lease to end, because its connections may end in a proxy")) << log;
@@ -178,7 +179,7 @@ TEST_F(FenceCrashed, TheFirstAttemptThatFailsWakesTheWitnesses) {
 TEST_F(FenceCrashed, WatchConnectionsToTheSameAddressAndPortSayNothing) {
   connect(2, address_of(1));
   set_watch_state(2, State::open);
-  EXPECT_EQ(report().unwatched_brokers, 2u);
+  EXPECT_EQ(report().unwatched_brokers.size(), 2u);
   EXPECT_FALSE(fences(evidence(1)));
 }
 
@@ -226,7 +227,7 @@ TEST_F(FenceCrashed, AClusterWideConfigOverridesTheFile) {
   EXPECT_EQ(set_config(key, "off", "1"), ErrorCode::invalid_config);
   EXPECT_EQ(set_config("hayward.quorum.fast.failover", "no"), ErrorCode::invalid_config);
   set_mode(" off ");
-  EXPECT_EQ(report().watched_brokers + report().unwatched_brokers, 0u);
+  EXPECT_EQ(report().watched_brokers + report().unwatched_brokers.size(), 0u);
   EXPECT_FALSE(fences(evidence(1)));
   EXPECT_EQ(set_config(key, std::nullopt), ErrorCode::none);
   EXPECT_TRUE(log.contains("hayward.broker.crash.detection is now refused")) << log;

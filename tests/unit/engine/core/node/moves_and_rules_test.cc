@@ -1,10 +1,14 @@
 // What operators are told about the rules for topics, and about moves, marks and throttles.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
+
 #include "engine/core/image/image.h"
 #include "engine/core/node/report.h"
 #include "schemas/messages/alter_configs_request.h"
 #include "schemas/messages/create_topics_request.h"
+#include "schemas/messages/hayward_status_request.h"
 #include "schemas/messages/incremental_alter_configs_request.h"
 #include "schemas/records/config_record.h"
 #include "schemas/records/frame.h"
@@ -84,6 +88,17 @@ TEST_F(EventsOfTopicRules, OnlyTheLossOrChangeOfASettingIsAWarning) {
   EXPECT_PRED2(has, text, R"(pattern was "c" until it was deleted, and the file has "a\"?")");
 }
 
+TEST_F(EventsOfTopicRules, TheStatusLeavesOutTheCountsOfThePageBecauseTheyCoverAllTopics) {
+  set("hayward.topics.name.pattern", "t.*");
+  create(2);
+  const Report of_page = machine.node().report(machine.now());
+  ASSERT_EQ(of_page.topic_rules.size(), 1u);
+  EXPECT_EQ(of_page.topic_rules[0].matched_topics, 2);
+  const auto sent = machine.asked<messages::HaywardStatusResponse>(messages::HaywardStatusRequest{});
+  ASSERT_EQ(sent.topic_rules.size(), 1u);
+  EXPECT_EQ(std::pair(sent.topic_rules[0].matched_topics, sent.topic_rules[0].checked_topics), std::pair(-1L, -1L));
+}
+
 class ReportOfMoves : public testing::Test {
  protected:
   template <class Record>
@@ -116,7 +131,13 @@ class ReportOfMoves : public testing::Test {
   void throttle(const std::string& topic, std::optional<std::string_view> list, std::size_t key = 1) {
     replay(records::ConfigRecord{2, topic, throttle_list_keys[key], list});
   }
-  std::size_t forgotten() const { return report_moves(image).forgotten_throttles; }
+  Report report_of_image() const {
+    Report report;
+    TopicRules rules;
+    add_metadata(image, rules, {}, report);
+    return report;
+  }
+  std::size_t forgotten() const { return static_cast<std::size_t>(report_of_image().forgotten_throttle_count); }
 
   Image image;
   Arena arena;
@@ -126,14 +147,15 @@ TEST_F(ReportOfMoves, NamesMovesAndMarks) {
   add_topic("t", true);
   for (const char* mark : {"hayward.drain.1", "hayward.demote.1", "hayward.demote.2", "hayward.drain.02"})
     replay(records::ConfigRecord{4, "", mark, "true"});
-  const MovesReport report = report_moves(image);
+  const Report report = report_of_image();
   ASSERT_EQ(report.moves.size(), 1u);
-  EXPECT_EQ(report.moves[0].adding, std::vector{NodeId{2}});
-  EXPECT_EQ(report.moves[0].removing, std::vector{NodeId{1}});
-  ASSERT_EQ(report.marked.size(), 2u);
-  EXPECT_TRUE(report.marked[0].draining && report.marked[0].demoted && report.marked[1].demoted);
-  EXPECT_FALSE(report.marked[1].draining || report.marked[1].registered || report.has_moving_mark);
-  EXPECT_EQ(std::pair(report.marked[1].replicas, report.marked[1].leaders), std::pair(2uz, 0uz));
+  EXPECT_TRUE(std::ranges::equal(report.moves[0].adding_replicas, std::array{NodeId{2}}));
+  EXPECT_TRUE(std::ranges::equal(report.moves[0].removing_replicas, std::array{NodeId{1}}));
+  const auto& marked = report.marked_brokers;
+  ASSERT_EQ(marked.size(), 2u);
+  EXPECT_TRUE(marked[0].draining && marked[0].demoted && marked[1].demoted);
+  EXPECT_FALSE(marked[1].draining || marked[1].registered || report.has_moving_mark);
+  EXPECT_EQ(std::pair(marked[1].replica_count, marked[1].leader_count), std::pair(2, 0));
 }
 
 TEST_F(ReportOfMoves, AThrottleIsForgottenUnlessAllItsPartitionsMove) {
@@ -144,7 +166,7 @@ TEST_F(ReportOfMoves, AThrottleIsForgottenUnlessAllItsPartitionsMove) {
   }
   for (const char* list : {"*", "1:2", "0:2,1:2", "7:2", "99999999999:2"}) {
     throttle("t", list);
-    EXPECT_EQ(report_moves(image).throttled_topics, std::vector<std::string>{"t"}) << list;
+    EXPECT_TRUE(std::ranges::equal(report_of_image().throttled_topics, std::array{"t"})) << list;
   }
   throttle("t", "1:1", 0);
   throttle("t", std::nullopt);
@@ -165,7 +187,7 @@ TEST_F(ReportOfMoves, CountsTheThrottlesThatItDoesNotRead) {
   add("b-forgotten-", 3000, false);
   EXPECT_GT(forgotten(), 2000u);
   EXPECT_LE(forgotten(), 3000u);
-  EXPECT_EQ(report_moves(image).moves.size(), 20u);
+  EXPECT_EQ(report_of_image().moves.size(), 20u);
 }
 
 }  // namespace

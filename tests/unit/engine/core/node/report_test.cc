@@ -62,9 +62,9 @@ class ReportTest : public ::testing::Test {
 
 TEST_F(ReportTest, ListsAPartitionWithSeveralMissingReplicasOnce) {
   const Report report = make_report(node, Time{});
-  EXPECT_EQ(report.missing_replicas, 3u);
-  ASSERT_EQ(report.troubled.size(), 1u);
-  EXPECT_EQ(report.troubled[0].in_sync, 1u);
+  EXPECT_EQ(report.missing_replica_count, 3);
+  ASSERT_EQ(report.troubled_partitions.size(), 1u);
+  EXPECT_EQ(report.troubled_partitions[0].in_sync_count, 1);
 }
 
 TEST_F(ReportTest, CountsLeadersThatWereNotInSync) {
@@ -109,12 +109,12 @@ TEST_F(UncleanElections, TheWarningAboutAnOnlyReplicaEndsAfterAMinuteButTheCount
   create_topic("alone", 1, {1});
   lose(1);
   beat(1);
-  EXPECT_EQ(report_after(0).recent_unclean_elections, 0u) << "a pause loses nothing";
+  EXPECT_EQ(report_after(0).recent_unclean_elections, 0) << "a pause loses nothing";
   for (const std::uint64_t crashes : {1u, 2u}) {
     lose(1);
     restart_after_crash(1);
-    EXPECT_EQ(report_after(59).recent_unclean_elections, 1u);
-    EXPECT_EQ(report_after(1).recent_unclean_elections, 0u);
+    EXPECT_EQ(report_after(59).recent_unclean_elections, 1);
+    EXPECT_EQ(report_after(1).recent_unclean_elections, 0);
     EXPECT_EQ(report_after(0).unclean_elections, crashes);
   }
 }
@@ -126,8 +126,8 @@ TEST_F(UncleanElections, TheWarningAboutSeveralReplicasLastsAsLongAsTheAlert) {
   lose(1);
   restart_after_crash(1);
   restart_after_crash(2);
-  EXPECT_EQ(report_after(599).recent_unclean_elections, 2u);
-  EXPECT_EQ(report_after(1).recent_unclean_elections, 0u);
+  EXPECT_EQ(report_after(599).recent_unclean_elections, 2);
+  EXPECT_EQ(report_after(1).recent_unclean_elections, 0);
 }
 
 TEST_F(UncleanElections, AnEmptyDiskDoesNotOvertakeABrokerThatLoadsItsLogs) {

@@ -21,7 +21,7 @@ class StoppingLeader : public ScriptedVoter {
     has_whole_log(2);
     for (const int id : registrations) register_controller(id);
     has_whole_log(2);
-    ASSERT_TRUE(report().active);
+    ASSERT_TRUE(report().is_active);
   }
   void register_controller(int id) {
     messages::ControllerRegistrationRequest request;

@@ -220,7 +220,7 @@ TEST_F(OutsideLeader, ItsAnnouncementIsComparedFirst) {
 using ReturningLeader = OutsideLeader;
 
 TEST_F(ReturningLeader, ASecondComparisonDoesNotCountAsAFetch) {
-  const auto leader_answers = [this] { return machine.node().report(machine.now()).leader_answers; };
+  const auto leader_answers = [this] { return machine.node().report(machine.now()).leader_id != no_node; };
   machine.advance_time_ms(2000);
   machine.fail_request_to_peer(old_leader, messages::FetchRequest::api_key, false);
   machine.advance_time_ms(2100);  // the pre-vote ends, and the node is a follower again

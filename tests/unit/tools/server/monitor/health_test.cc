@@ -9,13 +9,13 @@ namespace {
 class HealthTest : public testing::Test {
  protected:
   HealthTest() {
-    report_.node = NodeId{2};
+    report_.node_id = NodeId{2};
     report_.state = "follower";
-    report_.leader = NodeId{1};
-    report_.leader_answers = report_.has_recent_leader = report_.has_caught_up = true;
+    report_.known_leader = report_.leader_id = NodeId{1};
+    report_.has_recent_leader = report_.has_caught_up = true;
     report_.at.mono.ns = now_ns_;
     report_.applied = report_.high_watermark = Offset{100};
-    self().id = report_.node;
+    self().id = report_.node_id;
     self().state = ReplicaState::current;
   }
 
@@ -27,7 +27,6 @@ class HealthTest : public testing::Test {
             .report = &report_,
             .quorum = &quorum_,
             .events = {},
-            .version = "",
             .now_ns = now_ns_};
   }
   std::string ready() const {
@@ -68,13 +67,13 @@ TEST_F(HealthTest, ANodeThatHasNotAppliedAllCommittedRecordsIsNotReady) {
 }
 
 TEST_F(HealthTest, AFollowerNeedsALeaderAndALeaderMustBeActive) {
-  report_.leader_answers = false;
+  report_.leader_id = no_node;
   EXPECT_EQ(ready(), "200 ready\n") << "a silence below the fetch timeout";
   report_.has_recent_leader = false;
   EXPECT_EQ(ready(), "503 no leader of the quorum answers\n");
   report_.state = "leader";
   EXPECT_EQ(ready(), "503 this leader cannot commit yet\n");
-  report_.active = true;
+  report_.is_active = true;
   EXPECT_EQ(ready(), "200 ready\n");
 }
 
