@@ -4,10 +4,10 @@ pkg_check_modules(LIBURING REQUIRED IMPORTED_TARGET liburing>=2.3)
 
 find_package(OpenSSL 3 REQUIRED)
 hayward_library(hayward_base PURE DIRS base LINKS hayward_runtime)
-target_link_libraries(hayward_base PRIVATE OpenSSL::Crypto)
-find_library(PCRE2 pcre2-8 REQUIRED)        # evaluates Java's regular expressions
-find_library(UNISTRING unistring REQUIRED)  # converts text to upper and lower case as Java does
-hayward_library(hayward_patterns PURE DIRS base/patterns LINKS hayward_base ${PCRE2} ${UNISTRING})
+find_library(UNISTRING unistring REQUIRED)
+target_link_libraries(hayward_base PRIVATE OpenSSL::Crypto ${UNISTRING})
+find_library(PCRE2 pcre2-8 REQUIRED)  # evaluates Java's regular expressions
+hayward_library(hayward_patterns PURE DIRS base/patterns LINKS hayward_base ${PCRE2})
 
 # The core, from the lowest layer to the highest. tests/tidy checks the includes against the same order.
 hayward_library(hayward_events PURE DIRS core LINKS hayward_base)

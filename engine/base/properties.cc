@@ -1,8 +1,7 @@
 #include "engine/base/properties.h"
 
-#include <algorithm>
-
 #include "engine/base/text.h"
+#include "engine/base/unicode.h"
 
 namespace hayward {
 namespace {
@@ -62,41 +61,6 @@ class Lines {
   int first_ = 0;
 };
 
-void append_utf8(std::string& to, char32_t code) {
-  const auto continuation = [&](int shift) { to += static_cast<char>(0x80 | ((code >> shift) & 0x3F)); };
-  if (code < 0x80) {
-    to += static_cast<char>(code);
-  } else if (code < 0x800) {
-    to += static_cast<char>(0xC0 | (code >> 6));
-    continuation(0);
-  } else if (code < 0x10000) {
-    to += static_cast<char>(0xE0 | (code >> 12));
-    continuation(6);
-    continuation(0);
-  } else {
-    to += static_cast<char>(0xF0 | (code >> 18));
-    continuation(12);
-    continuation(6);
-    continuation(0);
-  }
-}
-
-// A surrogate without the other half of its pair becomes a question mark, as in Java.
-std::string to_utf8(std::u16string_view text) {
-  std::string utf8;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    char32_t code = text[i];
-    const bool surrogate = (code & 0xF800) == 0xD800;
-    if (surrogate && code < 0xDC00 && i + 1 < text.size() && (text[i + 1] & 0xFC00) == 0xDC00) {
-      code = 0x10000 + ((code - 0xD800) << 10) + (text[++i] - 0xDC00u);
-    } else if (surrogate) {
-      code = '?';
-    }
-    append_utf8(utf8, code);
-  }
-  return utf8;
-}
-
 bool unescape_unicode(std::string_view hex, std::u16string& to) {
   if (hex.size() < 4) return false;
   unsigned code = 0;
@@ -130,23 +94,13 @@ bool unescape(std::string_view raw, std::string& to) {
       default: text += static_cast<unsigned char>(c);
     }
   }
-  to = to_utf8(text);
+  to = from_utf16(text);
   return true;
 }
 
 void append_unicode_escape(std::string& to, unsigned utf16_unit) {
   to += "\\u";
   for (const int shift : {12, 8, 4, 0}) to += "0123456789ABCDEF"[(utf16_unit >> shift) & 0xF];
-}
-
-// Removes the first character from `text` and returns it. `text` must be valid UTF-8.
-char32_t take_character(std::string_view& text) {
-  const auto first = static_cast<unsigned char>(text[0]);
-  const std::size_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-  char32_t code = size == 1 ? first : first & (0x7Fu >> size);
-  for (const char c : text.substr(1, size - 1)) code = (code << 6) | (static_cast<unsigned char>(c) & 0x3Fu);
-  text.remove_prefix(std::min(size, text.size()));
-  return code;
 }
 
 // Returns the position of the first separator that is not escaped by a backslash.
@@ -185,16 +139,12 @@ std::expected<Properties, PropertiesError> parse_properties(std::string_view tex
 
 std::string escape_property_value(std::string_view value) {
   std::string out;
-  while (!value.empty()) {
-    const char32_t code = take_character(value);
+  for (const char16_t code : to_utf16(value)) {
     if (code == '\n') out += "\\n";
     else if (code == '\r') out += "\\r";
     else if (code == '\t') out += "\\t";
     else if (code == '\f') out += "\\f";
-    else if (code >= 0x10000) {
-      append_unicode_escape(out, 0xD800 + ((code - 0x10000) >> 10));
-      append_unicode_escape(out, 0xDC00 + ((code - 0x10000) & 0x3FF));
-    } else if (code < 0x20 || code > 0x7E) append_unicode_escape(out, code);
+    else if (code < 0x20 || code > 0x7E) append_unicode_escape(out, code);
     else {
       if (std::string_view("\\=:#!").contains(static_cast<char>(code)) || (code == ' ' && out.empty())) out += '\\';
       out += static_cast<char>(code);

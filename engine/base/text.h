@@ -28,7 +28,7 @@ inline std::string_view without_byte_order_mark(std::string_view text) {
 // Returns whether `c` is an ASCII letter.
 inline bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-// Both change only ASCII letters. patterns/unicode.h has the functions for all others.
+// Both change only ASCII letters. unicode.h has the functions for all others.
 inline std::string lower(std::string_view text) {
   std::string out(text);
   for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;

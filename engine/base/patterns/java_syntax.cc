@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 
 namespace hayward {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "engine/base/parse_number.h"
 #include "engine/base/patterns/java_syntax.h"
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 
 namespace hayward {
 namespace {

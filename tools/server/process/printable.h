@@ -3,10 +3,10 @@
 #pragma once
 
 #include <algorithm>
-#include <bit>
 #include <string>
 #include <string_view>
 
+#include "engine/base/unicode.h"
 #include "schemas/runtime/utf8.h"
 
 namespace hayward::tools {
@@ -23,19 +23,13 @@ inline std::string printable(std::string_view text) {
   if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; })) return std::string(text);
   Arena arena;
   std::string result;
-  for (text = decode_utf8(text, arena); !text.empty();) {
-    const auto first = static_cast<unsigned char>(text.front());
-    const int ones = std::countl_one(first);
-    const std::string_view character = text.substr(0, static_cast<std::size_t>(std::max(ones, 1)));
-    unsigned code = first & (0x7Fu >> ones);
-    for (const char c : character.substr(1)) code = code << 6 | (static_cast<unsigned char>(c) & 0x3Fu);
+  for (const char32_t code : to_characters(decode_utf8(text, arena))) {
     if (controls_output(code)) {
       result += "\\u";
       for (const int shift : {12, 8, 4, 0}) result += "0123456789abcdef"[(code >> shift) & 0xF];
     } else {
-      result += character;
+      append_character(result, code);
     }
-    text.remove_prefix(character.size());
   }
   return result;
 }

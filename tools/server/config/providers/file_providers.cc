@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 #include "tools/server/process/read_file.h"
 
 namespace hayward::config {
@@ -66,12 +66,8 @@ std::optional<std::string> read_text(const fs::path& path) {
 // Latin-1.
 std::string escape_non_ascii(std::string_view utf8) {
   std::string escaped;
-  const auto append_unit = [&](char32_t unit) {
-    escaped += "\\u";
-    for (const int shift : {12, 8, 4, 0}) escaped += "0123456789abcdef"[(unit >> shift) & 0xF];
-  };
   std::size_t backslashes = 0;  // directly before this character
-  for (const char32_t character : to_characters(utf8)) {
+  for (const char16_t character : to_utf16(utf8)) {
     if (character < 0x80) {
       escaped += static_cast<char>(character);
       backslashes = character == '\\' ? backslashes + 1 : 0;
@@ -79,12 +75,8 @@ std::string escape_non_ascii(std::string_view utf8) {
     }
     if (backslashes % 2 == 1) escaped.pop_back();  // a backslash before an ordinary character has no meaning
     backslashes = 0;
-    if (character < 0x10000) {
-      append_unit(character);
-    } else {
-      append_unit(0xD800 + ((character - 0x10000) >> 10));
-      append_unit(0xDC00 + ((character - 0x10000) & 0x3FF));
-    }
+    escaped += "\\u";
+    for (const int shift : {12, 8, 4, 0}) escaped += "0123456789abcdef"[(character >> shift) & 0xF];
   }
   return escaped;
 }

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/base/patterns/unicode.h"
 #include "engine/base/secret_parts.h"
+#include "engine/base/unicode.h"
 #include "tools/server/config/misplaced_secrets.h"
 #include "tools/server/config/security/java_tokens.h"
 #include "tools/server/config/text.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 
 namespace hayward::config {
 namespace {

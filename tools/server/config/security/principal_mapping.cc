@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 #include "tools/server/config/text.h"
 
 namespace hayward::config {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "engine/base/counted.h"
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 #include "net/tls/current_revocations.h"
 #include "tools/server/config/security/jvm_options.h"
 #include "tools/server/config/text.h"

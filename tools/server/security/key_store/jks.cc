@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/base/patterns/unicode.h"
+#include "engine/base/unicode.h"
 #include "schemas/runtime/reader.h"
 #include "tools/server/security/key_store/store_algorithms.h"
 
@@ -24,19 +24,11 @@ constexpr std::int32_t key_entry = 1;
 constexpr std::int32_t certificate_entry = 2;
 
 // Java hashes the password as UTF-16, high byte first.
-Buffer to_utf16(std::string_view utf8) {
+Buffer password_bytes(std::string_view password) {
   Buffer out;
-  const auto add = [&out](std::uint32_t unit) {
+  for (const char16_t unit : to_utf16(password)) {
     out.push_back(static_cast<std::byte>(unit >> 8));
     out.push_back(static_cast<std::byte>(unit & 0xFF));
-  };
-  for (const char32_t character : to_characters(utf8)) {
-    if (character < 0x10000) {
-      add(character);
-      continue;
-    }
-    add(0xD800 + ((character - 0x10000) >> 10));
-    add(0xDC00 + ((character - 0x10000) & 0x3FF));
   }
   return out;
 }
@@ -56,7 +48,7 @@ bool is_intact(Bytes file, const std::string& password) {
   static constexpr std::string_view salt = "Mighty Aphrodite";
   if (file.size() < SHA_DIGEST_LENGTH) return false;
   const Bytes content = file.first(file.size() - SHA_DIGEST_LENGTH);
-  const Digest digest = sha1({to_utf16(password), std::as_bytes(std::span(salt)), content});
+  const Digest digest = sha1({password_bytes(password), std::as_bytes(std::span(salt)), content});
   return CRYPTO_memcmp(digest.data(), file.data() + content.size(), digest.size()) == 0;
 }
 
@@ -65,7 +57,7 @@ bool is_intact(Bytes file, const std::string& password) {
 std::optional<Buffer> decrypt_key(Bytes encrypted, const std::string& password) {
   constexpr std::size_t salt_bytes = 20;
   if (encrypted.size() < salt_bytes + SHA_DIGEST_LENGTH) return std::nullopt;
-  const Buffer secret = to_utf16(password);
+  const Buffer secret = password_bytes(password);
   const Bytes body = encrypted.subspan(salt_bytes, encrypted.size() - salt_bytes - SHA_DIGEST_LENGTH);
   const Bytes check = encrypted.last(SHA_DIGEST_LENGTH);
   Buffer key(body.begin(), body.end());
