@@ -12,7 +12,7 @@ from build_archive import ROOT, require_jar
 
 # These libraries have another name in each release of Debian, so the package has its own copies. All others, and above all
 # OpenSSL, are the system's, and get its security updates.
-COPIED = ("libfmt.", "libmimalloc.", "libsimdjson.", "libspdlog.", "libunistring.")
+COPIED = ("libfmt.", "libmimalloc.", "libsimdjson.", "libspdlog.", "libunistring.", "libyaml-cpp.")
 
 
 def changelog(version: str, maintainer: str) -> bytes:

@@ -12,7 +12,8 @@ DEBIAN_NAMES = {"x86_64": "amd64", "aarch64": "arm64"}
 ELF_MACHINES = {62: "x86_64", 183: "aarch64"}
 # The counterparts of the libraries in tools/install_dependencies.sh.
 ARM64_PACKAGES = ("libstdc++-12-dev liburing-dev libmimalloc-dev libsimdjson-dev libcli11-dev libspdlog-dev libssl-dev libpcre2-dev "
-                  "libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev libgtest-dev libgmock-dev libbenchmark-dev zlib1g-dev")
+                  "libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev libyaml-cpp-dev "
+                  "libgtest-dev libgmock-dev libbenchmark-dev zlib1g-dev")
 
 
 def output_of(*command: object) -> str:

@@ -5,6 +5,7 @@ find_package(spdlog REQUIRED)
 find_package(fmt REQUIRED)
 find_package(CLI11 REQUIRED)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+pkg_check_modules(YAML_CPP REQUIRED IMPORTED_TARGET yaml-cpp)
 if(NOT HAYWARD_SANITIZE)
   find_package(mimalloc REQUIRED)
 endif()
@@ -13,6 +14,7 @@ endif()
 hayward_library(hayward_process RUNS_RARELY DIRS server/process LINKS hayward_base hayward_build_name ${CMAKE_DL_LIBS})
 hayward_library(hayward_config RUNS_RARELY DIRS server/config server/config/providers server/config/security
                 LINKS hayward_base hayward_http_client hayward_net hayward_patterns simdjson::simdjson)
+target_link_libraries(hayward_config PRIVATE PkgConfig::YAML_CPP)
 # Reads certificates and private keys in all formats that Kafka supports.
 hayward_library(hayward_key_store RUNS_RARELY DIRS server/security/key_store LINKS hayward_config hayward_net OpenSSL::SSL fmt::fmt)
 # Makes the SASL mechanisms of clients and servers from their settings.

@@ -10,7 +10,7 @@ set -euo pipefail
 
 build=(g++ ccache cmake ninja-build pkg-config git ca-certificates tzdata dpkg-dev file python3
        liburing-dev libmimalloc-dev libsimdjson-dev libcli11-dev libspdlog-dev libfmt-dev libssl-dev
-       libpcre2-dev libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev)
+       libpcre2-dev libunistring-dev libcurl4-openssl-dev libkrb5-dev libmicrohttpd-dev libyaml-cpp-dev)
 arm64=(clang-19 lld-19 llvm-19 qemu-user)
 jdk=()
 # Each release of Debian has another JDK, and Kafka runs with any from 17 on.

@@ -1,6 +1,8 @@
 // See jmx_exporter.h.
 #include "tools/server/config/jmx_exporter.h"
 
+#include <yaml-cpp/yaml.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -22,58 +24,38 @@ bool is_another_agent(const std::string& jar) {
   return bytes.contains(".class") && !bytes.contains("prometheus/jmx/");
 }
 
-std::vector<std::string> lines_without_comments(std::string yaml) {
-  std::ranges::replace(yaml, '\r', '\n');
-  std::ranges::replace(yaml, '\t', ' ');
-  std::vector<std::string> lines;
-  for (std::size_t at = 0; at < yaml.size();) {
-    const std::size_t end = std::min(yaml.find('\n', at), yaml.size());
-    std::string line = " " + yaml.substr(at, end - at);
-    line.resize(std::min(line.find(" #"), line.size()));
-    if (!trim(line).empty()) lines.push_back(std::move(line));
-    at = end + 1;
-  }
-  return lines;
-}
-
-// Returns the value of the key httpServer: the rest of its line, and the lines below that are indented more. It is ""
-// if there is no such key, and nullopt if the file may have the key or its value in another form.
-std::optional<std::string> http_server_section(const std::string& yaml) {
-  // UTF-16 and escapes can spell the key in other ways.
-  if (yaml.contains('\0') || yaml.contains("\\x") || lower(yaml).contains("\\u00")) return std::nullopt;
-  const std::vector<std::string> lines = lines_without_comments(yaml);
-  const auto has_key = [](const std::string& line) { return line.contains("httpServer"); };
-  auto line = std::ranges::find_if(lines, has_key);
-  if (line == lines.end()) return "";
-  constexpr std::string_view key = "httpServer:";
-  if (!trim(*line).starts_with(key) || std::ranges::count_if(lines, has_key) > 1) return std::nullopt;
-  const std::size_t indent = line->find_first_not_of(' ');
-  std::string section(trim(*line).substr(key.size()));
-  for (++line; line != lines.end() && line->find_first_not_of(' ') > indent; ++line) section += *line;
-  if (section.empty() || std::ranges::count(section, '{') != std::ranges::count(section, '}')) return std::nullopt;
-  return section;
-}
-
-// This is no YAML parser. It lists the words that are harmless, so that aliases, tags and the keys of later releases
-// all keep the port closed.
-void read_exporter_file(const std::string& file, JmxExporter& exporter) {
+// Whether this part of httpServer has only keys that are known to be harmless, so that the keys of later releases keep
+// the port closed. The depth is limited, because an alias can make a part contain itself.
+bool is_harmless(const YAML::Node& part, int depth, JmxExporter& exporter) {
   constexpr std::string_view harmless[] = {"threads", "minimum", "maximum", "keepAliveTime", "maximumRequestSeconds",
                                            "metrics", "path"};
-  const auto yaml = tools::read_file(file);
-  if (!yaml) {
-    exporter.obstacle = file + " cannot be read, so it may ask for TLS or a password";
-    return;
+  if (!part.IsMap()) return part.IsNull() || parse_integer(part.Scalar()) || part.Scalar().starts_with('/');
+  for (const auto& entry : part) {
+    const std::string &key = entry.first.Scalar(), &value = entry.second.Scalar();
+    if (depth == 2 || std::ranges::count(harmless, key) == 0 || !is_harmless(entry.second, depth + 1, exporter))
+      return false;
+    if (key == "path" && value != "/metrics") exporter.other_path = value;
   }
-  const auto found = http_server_section(*yaml);
-  bool is_harmless = found.has_value();
-  std::string section = found.value_or("");
-  std::ranges::replace_if(section, [](char c) { return std::string_view(":,{}\"'").contains(c); }, ' ');
-  for (const std::string& word : split_list(section, ' ')) {
-    if (word.starts_with('/')) exporter.other_path = word == "/metrics" ? "" : word;
-    else if (!parse_integer(word) && std::ranges::count(harmless, word) == 0) is_harmless = false;
+  return true;
+}
+
+// Returns "" if the file surely asks for neither TLS nor a password. The result quotes nothing from the file.
+std::string obstacle_in(const std::string& file, std::string yaml, JmxExporter& exporter) try {
+  // The exporter reads YAML 1.1, in which all of these end a line. yaml-cpp would miss a key after most of them.
+  for (const std::string_view line_end : {"\r\n", "\r", "\u0085", "\u2028", "\u2029"})
+    for (std::size_t at = 0; (at = yaml.find(line_end, at)) != std::string::npos;)
+      yaml.replace(at, line_end.size(), "\n");
+  const YAML::Node root = YAML::Load(yaml);
+  if (!root.IsMap() && !root.IsNull()) return file + " has no keys of YAML, so it may ask for TLS or a password";
+  for (const auto& entry : root) {
+    const std::string& key = entry.first.Scalar();  // "<<" brings in the keys of another part
+    if (key == "<<" || (key == "httpServer" && !is_harmless(entry.second, 0, exporter)))
+      return key + " in " + file + " may ask for TLS or a password";
   }
-  exporter.looks_protected = !is_harmless;
-  if (!is_harmless) exporter.obstacle = "httpServer in " + file + " may ask for TLS or a password";
+  return "";
+} catch (const YAML::Exception& error) {
+  return file + " is not valid YAML at line " + std::to_string(error.mark.line + 1) +
+         ", so it may ask for TLS or a password";
 }
 
 std::optional<JmxExporter> read_exporter(const std::string& jar, const std::string& argument) {
@@ -92,7 +74,11 @@ std::optional<JmxExporter> read_exporter(const std::string& jar, const std::stri
   const auto port = parse_integer(part("$2"), 1, 65535);
   if (!port) return exporter;
   exporter.address = address_of(part("$1").empty() ? "0.0.0.0" : part("$1"), *port);
-  read_exporter_file(part("$3"), exporter);
+  const std::string file = part("$3");
+  const auto yaml = tools::read_file(file);
+  exporter.obstacle =
+      yaml ? obstacle_in(file, *yaml, exporter) : file + " cannot be read, so it may ask for TLS or a password";
+  exporter.looks_protected = yaml && !exporter.obstacle.empty();
   return exporter;
 }
 

@@ -13,13 +13,18 @@ from tests.harness.processes import HAYWARD, LONG, free_port, listening, wait_un
 THREADS = "httpServer:\n  threads:\n    minimum: 5  # no ssl\n    maximum: 10\n    keepAliveTime: 120\n"
 PASSWORD = "  authentication:\n    basic: {username: a, password: s3cret}\n"
 OPEN_FILES = ["{}", "ssl: false\n" + THREADS + "rules: []\n", "# httpServer:\n#   ssl: {}\nrules: []\n", THREADS.replace("\n", "\r\n"),
-              "httpServer: {threads: {minimum: 1, maximum: 2, keepAliveTime: 3}}\n"]
+              "httpServer: {threads: {minimum: 1, maximum: 2, keepAliveTime: 3}}\n",
+              '{"httpServer": {"threads": {"minimum": 1, "maximum": 2, "keepAliveTime": 3}}, "rules": [{"pattern": "\\u0041httpServer"}]}']
 PROTECTED_FILES = [THREADS + PASSWORD, THREADS + "\n# users\n" + PASSWORD, (THREADS + PASSWORD).replace("\n", "\r"),
                    '{"httpServer": {"authentication": {"basic": {"username": "a", "password": "s3cret"}}}}',
                    "shared: &shared\n" + PASSWORD + "httpServer: *shared\n", "shared: &shared\n" + PASSWORD + "httpServer:\n  <<: *shared\n",
                    "httpServer: {\nauthentication: {basic: {username: a, password: s3cret}}}\n", '"http\\x53erver":\n' + PASSWORD,
                    "? httpServer\n:\n" + PASSWORD, "{\nhttpServer:\n{authentication: {basic: {username: a, password: s3cret}}}}\n",
+                   "shared: &shared\n httpServer:\n" + PASSWORD + "<<: *shared\n", "rules: []\n# users\rhttpServer:\n" + PASSWORD,
+                   THREADS + "httpServer:\n" + PASSWORD, "rules: []\n# users\u2028httpServer:\n" + PASSWORD,
                    "httpServer:\n  ssl:\n    certificate: {alias: a}\n"]
+DOUBTFUL_FILES = [THREADS + "  laterKey: 1\n", THREADS + "    laterKey:\n", "httpServer: &loop {threads: *loop}\n", "httpServer: [1]\n",
+                  "rules: [\n  s3cret\n", "s3cret\n"]
 STATE = "kafka_server_raft_metrics_current_state"
 
 
@@ -102,7 +107,7 @@ def test_a_port_with_tls_or_a_password_stays_closed(launch, jar, tmp_path):
     for text in OPEN_FILES:
         rules.write_bytes(text.encode())
         assert "stays closed" not in launch(option) and scrape.metrics(port), text
-    for text in PROTECTED_FILES:
+    for text in DOUBTFUL_FILES + PROTECTED_FILES:
         rules.write_bytes(text.encode())
         log = launch(option)
         assert "may ask for TLS or a password" in log and "s3cret" not in log and not listening(port), text
