@@ -44,7 +44,7 @@ def as_der(certificate):
 def test_every_list_in_a_file_is_read(both, roots, tmp_path):
     java, hayward = both
     rng, file, lists, read_by_java = random.Random(1), tmp_path / "lists", [make_list(root, *roots) for root in roots], 0
-    forms = {**{name: lambda each, style=style: style(pem(each)) for name, style in (STYLES | WIDE).items()},
+    forms = {**{name: lambda each, style=style: style(pem(each)) for name, style in STYLES.items()},
              "DER": lambda each: each, "no final newline": lambda each: pem(each).rstrip(), "another label": lambda each: pem(each, "CRL"),
              "PKCS7": lambda each: bundle([as_der(roots[0])], [each]), "PKCS7 as PEM": lambda each: pem(bundle(lists=[each]), "PKCS7"),
              "with its authority": lambda each: roots[0].store.read_bytes() + pem(each)}
@@ -62,7 +62,7 @@ def test_every_list_in_a_file_is_read(both, roots, tmp_path):
 def test_a_file_with_a_damaged_list_is_refused(both, roots, tmp_path):
     file, good, other = tmp_path / "lists", make_list(roots[0]), make_list(roots[1], *roots)
     damaged = [*(damage(pem(other)) for damage in DAMAGE.values()), pem(other[:-9]), pem(other + b"rest")]
-    damaged += [b"\x1f\x8b\x08\0", der(0x30, der(2, b"\1"))]
+    damaged += [b"\x1f\x8b\x08\0", der(0x30, der(2, b"\1")), b"# no line break" + b"".join(pem(other).splitlines(True)[1:-1])]
     damaged += [other[:size] for size in range(2, len(other), 1 if LONG else 7)]
     damaged += [pem(other)[:size] for size in range(len("-----BEGIN X"), len(pem(other)) - len(" X509 CRL-----\n"), 1 if LONG else 7)]
     for part in damaged:
@@ -75,9 +75,9 @@ def test_a_file_with_a_damaged_list_is_refused(both, roots, tmp_path):
 def test_a_trust_store_has_the_same_certificates_as_in_kafka_and_the_others_are_named(both, roots, tmp_path):
     java, hayward = both
     rng, file = random.Random(1), tmp_path / "trust"
-    other_forms = {"DER": as_der, "PKCS7": lambda root: pem(bundle([as_der(root)]), "PKCS7"),
-                   **{name: lambda root, style=style: style(root.trust.read_bytes()) + b"\n" for name, style in WIDE.items()}}
+    other_forms = {"DER": as_der, "PKCS7": lambda root: pem(bundle([as_der(root)]), "PKCS7")}
     forms = {**{name: lambda root, style=style: style(root.trust.read_bytes()) for name, style in (STYLES | DAMAGE).items()}, **other_forms,
+             **{name: lambda root, style=style: style(root.trust.read_bytes()) + b"\n" for name, style in WIDE.items()},
              "trusted": lambda root: pem(as_der(root) + der(0x30, der(0x0C, b"alias")), "TRUSTED CERTIFICATE"),
              "with its key": lambda root: root.store.read_bytes()}
     for _ in range(ROUNDS):
@@ -129,10 +129,21 @@ def test_a_short_key_may_follow_a_comment_without_a_line_break(both, roots, tmp_
         assert program.ask("trusted", as_file(tls(tmp_path / "store", roots[0].trust))) == ("CN=root0",), program.reason
 
 
-def test_a_key_store_in_utf_16_is_read(both, roots, tmp_path):
-    (tmp_path / "store").write_bytes(WIDE["UTF-16"](roots[0].store.read_bytes()))
-    found = both[1].ask("trusted", as_file(tls(tmp_path / "store", roots[0].trust)))
-    assert found[0] == "CN=root0" and "the key store" in found[1] and "Kafka could not read" in found[1]
+@pytest.mark.parametrize("wide", WIDE.values(), ids=WIDE)
+def test_utf_16_is_refused_as_in_kafka_and_is_named(both, roots, tmp_path, wide):
+    java, hayward = both
+    file, good, other = tmp_path / "file", make_list(roots[0]), pem(make_list(roots[1]))
+    for content, settings in (roots[0].store, tls(file, roots[0].trust)), (roots[0].trust, trusting(file)):
+        file.write_bytes(wide(content.read_bytes()))
+        assert java.ask("trusted", as_file(settings)) == hayward.ask("trusted", as_file(settings)) == REFUSED
+        assert "is in UTF-16. Save the file as UTF-8" in hayward.reason
+    file.write_bytes(roots[0].trust.read_bytes() + wide(roots[1].trust.read_bytes()))
+    trusted, note = hayward.ask("trusted", as_file(trusting(file)))
+    assert (trusted,) == java.ask("trusted", as_file(trusting(file))) and "is in UTF-16" in note
+    cut_certificate = roots[0].trust.read_bytes()[:100]
+    for content in wide(other), good + wide(other), wide(other) + pem(good), pem(good) + cut_certificate + wide(other):
+        file.write_bytes(content)
+        assert hayward.ask("lists", file) == REFUSED and "is in UTF-16" in hayward.reason, content
 
 
 def test_what_a_store_has_in_vain_is_named(both, roots, tmp_path):

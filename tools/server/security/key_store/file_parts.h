@@ -1,8 +1,8 @@
 // Splits a file of keys, certificates or revocation lists into its parts, so that a reader can account for each of
 // them.
 //
-// People join such files with `cat`, and save them with any editor. So a file can mix PEM and DER, UTF-8 and UTF-16,
-// and have comments anywhere. Only comments are left out. What is damaged becomes a part too.
+// People join such files with `cat`. So a file can mix PEM and DER, and have comments anywhere. Only comments are left
+// out. What is damaged becomes a part too, and so does text in UTF-16, which Kafka cannot read either.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace hayward::key_store {
 struct FilePart {
   enum class Form : std::uint8_t {
     pem,
-    utf16,        // PEM in UTF-16
+    utf16,        // text that is not read
     shared_line,  // PEM, and another block begins on the same line
     der,
     damaged,  // a block that is incomplete or not in base64, or binary data of an unknown kind
@@ -33,6 +33,8 @@ struct FilePart {
   std::vector<net::tls::RevocationListPtr> lists{};
   bool has_unknown_bytes = false;  // in a block, besides the above
 };
+
+inline constexpr const char* save_as_utf8 = "is in UTF-16. Save the file as UTF-8";
 
 std::vector<FilePart> split_file(std::string_view file);
 

@@ -18,6 +18,10 @@ bool is_read_by_kafka(const FilePart& part, std::string_view name) {
   return part.form == FilePart::Form::pem && part.label.contains(name);
 }
 
+bool is_unreadable(const FilePart& part) {
+  return part.form == FilePart::Form::damaged || part.form == FilePart::Form::utf16;
+}
+
 // OpenSSL can append to a certificate for which purposes it must not be trusted.
 bool has_rejected_purposes(const FilePart& part) {
   const auto* at = reinterpret_cast<const unsigned char*>(part.content.data());
@@ -28,11 +32,12 @@ bool has_rejected_purposes(const FilePart& part) {
 // What to say about a part from which no certificate is taken; "" if nothing is lost.
 std::string why_ignored(const FilePart& part) {
   if (part.form == FilePart::Form::damaged) return "it is damaged or of an unknown kind. Repair or remove it";
+  if (part.form == FilePart::Form::utf16) return std::string("it ") + save_as_utf8;
   if (part.label.ends_with("KEY") || part.label.ends_with("PARAMETERS")) return "";
   if (part.certificates.empty()) return part.lists.empty() ? "it is not a certificate. Remove it" : "";
   if (part.form == FilePart::Form::shared_line)
     return "Kafka reads only the last block of a line. Put a line break (\\n in a setting) after each block";
-  return "Kafka ignores it too. Save each certificate as a block CERTIFICATE, in UTF-8";
+  return "Kafka ignores it too. Save each certificate as a block CERTIFICATE";
 }
 
 // A certificate that Kafka ignores must not become trusted by the switch. But if Kafka finds no certificate, it does
@@ -40,8 +45,7 @@ std::string why_ignored(const FilePart& part) {
 std::expected<std::vector<net::tls::CertificatePtr>, std::string> read_certificates(FileParts parts,
                                                                                     std::vector<std::string>& notes) {
   const auto is_usual = [](const FilePart& part) { return is_read_by_kafka(part, "CERTIFICATE"); };
-  const auto is_damaged = [](const FilePart& part) { return part.form == FilePart::Form::damaged; };
-  const bool reads_all_forms = std::ranges::none_of(parts, is_usual) && std::ranges::none_of(parts, is_damaged);
+  const bool reads_all_forms = std::ranges::none_of(parts, is_usual) && std::ranges::none_of(parts, is_unreadable);
   std::vector<net::tls::CertificatePtr> certificates;
   for (FilePart& part : parts) {
     if (!part.lists.empty()) notes.push_back(describe(part) + std::string(misplaced_list));
@@ -65,7 +69,7 @@ std::expected<std::vector<net::tls::CertificatePtr>, std::string> read_certifica
   if (reads_all_forms) {
     notes.emplace_back(
         "Kafka could not read this store. Before you add to it or go back to Java, save each certificate as a block "
-        "CERTIFICATE, in UTF-8");
+        "CERTIFICATE");
   }
   return certificates;
 }
@@ -96,16 +100,17 @@ Result read_pem_key(std::string_view key, std::string_view chain, const std::opt
   const FileParts parts = split_file(key);
   const bool has_usual_key =
       std::ranges::any_of(parts, [](const auto& part) { return is_read_by_kafka(part, "PRIVATE KEY"); });
+  const bool has_utf16 = std::ranges::count(parts, FilePart::Form::utf16, &FilePart::form) > 0;
   StoreContent content;
   std::vector<const FilePart*> keys;
   for (const FilePart& part : parts) {
-    const bool is_damaged = part.form == FilePart::Form::damaged;
-    const bool is_key = part.label.contains("PRIVATE KEY") && !is_damaged;
+    const bool is_key = part.label.contains("PRIVATE KEY") && !is_unreadable(part);
     if (is_key && (part.form == FilePart::Form::pem || !has_usual_key)) keys.push_back(&part);
-    else if (is_key || (is_damaged && key != chain))
+    else if (is_key || (is_unreadable(part) && key != chain))
       content.notes.push_back(describe(part) + " beside the private key is ignored, as in Kafka. Remove it");
   }
-  if (keys.empty()) return std::unexpected("No matching PRIVATE KEY entries in PEM file");
+  const std::string no_key = "No matching PRIVATE KEY entries in PEM file";
+  if (keys.empty()) return std::unexpected(has_utf16 ? no_key + ": it " + save_as_utf8 : no_key);
   if (keys.size() > 1)
     return std::unexpected("Expected one PRIVATE KEY entry, but found " + std::to_string(keys.size()));
   content.key = decode_key(*keys.front(), key_password);

@@ -26,6 +26,7 @@ std::expected<RevocationFile, std::string> read_revocation_lists(const std::stri
   if (!file) return found("no readable file: " + file.error().reason());
   RevocationFile content;
   for (FilePart& part : split_file(*file)) {
+    if (part.form == FilePart::Form::utf16) return found("that " + describe(part) + " " + save_as_utf8);
     if (may_hide_list(part))
       return found("that " + describe(part) + " is damaged or of an unknown kind. Get the lists again");
     if (part.lists.empty() && part.certificates.empty())
