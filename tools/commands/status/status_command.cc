@@ -12,6 +12,7 @@
 #include "tools/commands/status/reader.h"
 #include "tools/commands/wait_flag.h"
 #include "tools/lib/base/disk.h"
+#include "tools/lib/base/stop.h"
 #include "tools/lib/base/wait.h"
 #include "tools/server/process/exit_code.h"
 #include "tools/server/process/report_error.h"
@@ -86,10 +87,9 @@ int check_status(const StatusOptions& options) {
     auto report = reader.read_active();
     const StatusResult result = judge_status(report, options);
     if (result.exit_code != exit_ok && wait.again(result.reason)) continue;
-    if (report) {
-      announce_cluster(options.search, std::string(report->values.cluster_id), report->address);
-      print_report(*report, options);
-    }
+    if (!report) throw Stop(exit_unavailable, result.reason);
+    announce_cluster(options.search, std::string(report->values.cluster_id), report->address);
+    print_report(*report, options);
     return result.exit_code == exit_ok ? exit_ok : report_error(result.exit_code, result.reason);
   }
 }
@@ -98,10 +98,9 @@ int run_status(StatusOptions& options) {
   resolve_access(options.access, options.search);
   if (options.watch) return status::watch(options.search, options.cluster_id, options.interval_ms, options.json);
   if (options.fail_if_offline || options.fail_if_unhealthy || options.waits) return check_status(options);
-  auto report = status::StatusReader(options.search, options.cluster_id).read();
-  if (!report) return report_error(exit_unavailable, report.error());
-  status::count_rule_matches(*report, options.search, status::slices_of_one_status);
-  print_report(*report, options);
+  auto report = or_stop(status::StatusReader(options.search, options.cluster_id).read(), exit_unavailable);
+  status::count_rule_matches(report, options.search, status::slices_of_one_status);
+  print_report(report, options);
   return exit_ok;
 }
 
