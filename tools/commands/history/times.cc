@@ -1,13 +1,13 @@
 // See times.h. The C library reads the dates and knows the time zones.
 #include "tools/commands/history/times.h"
 
+#include <array>
 #include <cctype>
 #include <cmath>
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
 #include <set>
-#include <span>
 #include <string>
 
 #include "engine/base/parse_number.h"
@@ -45,12 +45,23 @@ bool begins_like_posix_rule(std::string_view zone) {
 }
 
 std::optional<double> seconds_of_unit(std::string_view unit) {
+  constexpr std::array<std::pair<std::string_view, double>, 13> units{{{"s", 1},
+                                                                       {"sec", 1},
+                                                                       {"second", 1},
+                                                                       {"m", 60},
+                                                                       {"min", 60},
+                                                                       {"minute", 60},
+                                                                       {"h", 3600},
+                                                                       {"hr", 3600},
+                                                                       {"hour", 3600},
+                                                                       {"d", 86400},
+                                                                       {"day", 86400},
+                                                                       {"w", 604800},
+                                                                       {"week", 604800}}};
   if (unit.size() > 2 && unit.ends_with('s')) unit.remove_suffix(1);  // "ms" is not the plural of "m"
-  if (unit == "s" || unit == "sec" || unit == "second") return 1;
-  if (unit == "m" || unit == "min" || unit == "minute") return 60;
-  if (unit == "h" || unit == "hr" || unit == "hour") return 3600;
-  if (unit == "d" || unit == "day") return 86400;
-  return unit == "w" || unit == "week" ? std::optional(604800.0) : std::nullopt;
+  for (const auto& [name, seconds] : units)
+    if (name == unit) return seconds;
+  return std::nullopt;
 }
 
 // For example "90m", "1h30m", "1.5 hours ago", "-2h", or Grafana's "now-2h".
@@ -77,33 +88,52 @@ std::optional<std::int64_t> parse_epoch_ms(std::string_view text) {
   return text.size() == 10 ? *number * 1000 : *number;
 }
 
-// A date is one form from each list, in this order. They include those of the status page, of Hayward's and Kafka's
-// logs, of the journal, of Grafana and of `date`. A form that could be read in two ways, such as 03/01/2026, is
-// missing.
-constexpr std::string_view days[] = {"",         "TODAY",    "YESTERDAY",   "%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y",
-                                     "%d %b %Y", "%b %d %Y", "%a %d %b %Y", "%a %b %d", "%b %d",    "%d %b"};
-constexpr std::string_view times[] = {"",       " %R",       " %T",          "T%R",    "T%T",
-                                      " %I %p", " %I:%M %p", " %I:%M:%S %p", " AT %R", " AT %I %p"};
-constexpr std::string_view endings[] = {"", " %z", " %Y", " %z %Y"};  // `date` prints the year last
+// strptime() ends a number where it would grow too large, and so reads "March 2026" as March 20. `text` must end with a
+// null character.
+bool take_format(std::string_view& text, std::initializer_list<const char*> formats, std::tm& parts) {
+  for (const char* format : formats) {
+    std::tm tried = parts;
+    const char* end = ::strptime(text.data(), format, &tried);  // NOLINT(bugprone-suspicious-stringview-data-usage)
+    if (end == nullptr || is_digit(*end) || (*end == ':' && !std::string_view(format).contains(':'))) continue;
+    if (tried.tm_year < 70) continue;  // %Y also takes one or two digits
+    parts = tried;
+    text = trim(text.substr(static_cast<std::size_t>(end - text.data())));
+    return true;
+  }
+  return false;
+}
 
-// strptime() reads neither the fraction of a second, nor UTC, nor an offset with one digit. Returns that fraction in
-// ms.
-int adapt_for_strptime(std::string& text) {
-  int ms = 0;
-  const std::size_t mark = text.find_first_of(".,", text.find(':'));
-  if (mark != text.npos) {
-    const std::string digits = text.substr(mark + 1, text.find_first_not_of("0123456789", mark + 1) - mark - 1);
-    ms = parse_number<int>((digits + "000").substr(0, 3)).value_or(0);
-    text.erase(mark + 1, digits.size())[mark] = ' ';
-    if (std::ranges::count(text.substr(0, mark), ':') != 2) text.clear();  // 14:30.5 is no half of a second
-  }
-  std::ranges::replace(text, ',', ' ');
-  for (const char* name : {"UTC", "GMT"}) {
-    const std::size_t at = text.find(name);
-    if (at != text.npos) text.replace(at, 3, text[at + 3] == '+' || text[at + 3] == '-' ? "" : "Z");
-  }
-  if (text.size() > 2 && text.find_last_of("+-") == text.size() - 2) text.insert(text.size() - 1, "0");
-  return ms;
+// Removes a zone from the end. Returns its seconds east of UTC.
+std::optional<int> take_zone(std::string& text) {
+  std::optional<int> east;
+  const auto take_utc = [&] {
+    for (const std::string_view name : {"utc", "gmt", "z"}) {
+      if (!text.ends_with(name)) continue;
+      text = std::string(trim(std::string_view(text).substr(0, text.size() - name.size())));
+      east = east.value_or(0);
+    }
+  };
+  take_utc();
+  const std::size_t sign = text.find_last_of("+-"), colon = text.find(':');
+  if (sign == text.npos || colon > sign) return east;       // only a time of day has an offset
+  if (text.size() == sign + 2) text.insert(sign + 1, "0");  // UTC+1
+  std::tm parts{};
+  const char* end = ::strptime(text.c_str() + sign, "%z", &parts);
+  if (end == nullptr || *end != '\0') return east;
+  east = static_cast<int>(parts.tm_gmtoff);
+  text = std::string(trim(std::string_view(text).substr(0, sign)));
+  take_utc();
+  return east;
+}
+
+// `date` prints the year after the time and the zone.
+std::optional<int> take_last_year(std::string& text) {
+  const std::size_t space = text.rfind(' ');
+  if (space == text.npos || text.find(':') > space || text.size() != space + 5) return std::nullopt;
+  const auto year = parse_number<int>(std::string_view(text).substr(space + 1));
+  if (year < 1970) return std::nullopt;
+  text.erase(space);
+  return year;
 }
 
 struct Calendar {
@@ -137,30 +167,31 @@ struct Calendar {
   }
 };
 
-std::optional<std::int64_t> read_form(const std::string& text, const std::string& form, std::int64_t now_ms) {
-  std::tm parts{};
-  const char* end = ::strptime(text.c_str(), form.c_str(), &parts);
-  if (end == nullptr || !trim(end).empty() || form.starts_with(" %z")) return std::nullopt;
-  const Calendar calendar{form.contains("%z") ? std::optional(static_cast<int>(parts.tm_gmtoff)) : std::nullopt};
-  parts = calendar.midnight(now_ms, form.starts_with("YESTERDAY") ? 1 : 0);  // for what the form leaves out
-  ::strptime(text.c_str(), form.c_str(), &parts);
-  if (parts.tm_year < 70 || (!calendar.east && unknown_zone())) return std::nullopt;  // %Y also takes two digits
-  if (form.contains("%b") && !form.contains("%Y") && calendar.time_ms(parts) > now_ms + 86'400'000) --parts.tm_year;
-  return calendar.time_ms(parts);
-}
-
-std::optional<std::int64_t> parse_date_ms(std::string text, std::int64_t now_ms) {
-  const int ms = adapt_for_strptime(text);
-  if (trim(text).empty()) return std::nullopt;
-  for (const std::string_view day : days) {
-    const bool lacks_year = day.contains("%b") && !day.contains("%Y");
-    for (const std::string_view time : times) {
-      for (const std::string_view ending : std::span(endings).first(lacks_year ? 4 : 2))
-        if (const auto found = read_form(text, std::string(day).append(time).append(ending), now_ms))
-          return *found + ms;
-    }
+std::optional<std::int64_t> parse_date_ms(std::string whole, std::int64_t now_ms) {
+  const std::optional<int> year = take_last_year(whole);
+  const Calendar calendar{take_zone(whole)};
+  if (!calendar.east && unknown_zone()) return std::nullopt;
+  std::string_view text = whole;
+  std::tm parts = calendar.midnight(now_ms, text.starts_with("yesterday") ? 1 : 0);
+  if (take_format(text, {"%a"}, parts)) take(text, ",");
+  const bool has_weekday = text.size() < whole.size();
+  bool has_date = take(text, "yesterday") || take(text, "today") ||
+                  take_format(text, {"%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%d %b %Y", "%b %d %Y", "%b %d, %Y"}, parts);
+  const bool lacks_year = !has_date && take_format(text, {"%d %b", "%b %d"}, parts);
+  has_date = has_date || lacks_year;
+  if (has_date && !take(text, "t") && !take(text, ",")) take(text, "at");
+  const bool has_time = take_format(text, {"%I:%M:%S %p", "%I:%M %p", "%I %p", "%H:%M:%S", "%H:%M"}, parts);
+  std::int64_t ms = 0;
+  if (has_time && text.size() > 1 && (take(text, ".") || take(text, ","))) {
+    const std::string digits = std::string(take_while(text, is_digit)) + "000";
+    ms = parse_number<int>(digits.substr(0, 3)).value_or(0);
   }
-  return std::nullopt;
+  if (!text.empty() || (!has_date && (!has_time || has_weekday))) return std::nullopt;
+  if (year && !lacks_year) return std::nullopt;
+  if (year) parts.tm_year = *year - 1900;
+  else if (lacks_year && calendar.time_ms(parts) > now_ms + 86'400'000) --parts.tm_year;
+  const auto time_ms = calendar.time_ms(parts);
+  return time_ms ? std::optional(*time_ms + ms) : std::nullopt;
 }
 
 }  // namespace
@@ -173,7 +204,7 @@ std::optional<std::int64_t> parse_time(std::string_view given, std::int64_t now_
   if (text == "now") return now_ms;
   if (const auto age_ms = parse_age_ms(text)) return now_ms - *age_ms;
   if (const auto time_ms = parse_epoch_ms(text)) return time_ms;
-  return parse_date_ms(upper(text), now_ms);
+  return parse_date_ms(std::move(text), now_ms);
 }
 
 std::optional<std::string> unknown_zone() {
