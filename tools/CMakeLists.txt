@@ -50,7 +50,7 @@ hayward_command(hayward_check RUNS_RARELY DIRS commands/check LINKS hayward_laun
 # The base class of this port is compiled without type information.
 set_source_files_properties(commands/check/dry_run_port.cc
                             PROPERTIES COMPILE_OPTIONS -fno-rtti SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-hayward_command(hayward_format RUNS_RARELY DIRS commands/format LINKS hayward_config hayward_core hayward_net hayward_records)
+hayward_command(hayward_format RUNS_RARELY DIRS commands/format LINKS hayward_config hayward_core hayward_net hayward_records fmt::fmt)
 hayward_command(hayward_history DIRS commands/history commands/history/undo LINKS hayward_log_copy)
 hayward_command(hayward_explain RUNS_RARELY DIRS commands/history/explain LINKS hayward_history)
 hayward_command(hayward_inspect RUNS_RARELY DIRS commands/inspect LINKS hayward_log_copy hayward_config hayward_control hayward_record_json)
