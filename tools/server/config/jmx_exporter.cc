@@ -52,7 +52,9 @@ std::string obstacle_in(const std::string& file, std::string yaml, JmxExporter& 
     if (key == "<<" || (key == "httpServer" && !is_harmless(entry.second, 0, exporter)))
       return key + " in " + file + " may ask for TLS or a password";
   }
-  return "";
+  // yaml-cpp accepts some invalid files, such as one with an open quote, and then overlooks their later keys.
+  const bool has_lost_key = yaml.contains("\nhttpServer") && !root["httpServer"];
+  return has_lost_key ? file + " is not valid YAML, so it may ask for TLS or a password" : "";
 } catch (const YAML::Exception& error) {
   return file + " is not valid YAML at line " + std::to_string(error.mark.line + 1) +
          ", so it may ask for TLS or a password";

@@ -24,7 +24,8 @@ PROTECTED_FILES = [THREADS + PASSWORD, THREADS + "\n# users\n" + PASSWORD, (THRE
                    THREADS + "httpServer:\n" + PASSWORD, "rules: []\n# users\u2028httpServer:\n" + PASSWORD,
                    "httpServer:\n  ssl:\n    certificate: {alias: a}\n"]
 DOUBTFUL_FILES = [THREADS + "  laterKey: 1\n", THREADS + "    laterKey:\n", "httpServer: &loop {threads: *loop}\n", "httpServer: [1]\n",
-                  "rules: [\n  s3cret\n", "s3cret\n"]
+                  "rules: [\n  s3cret\n", "s3cret\n",
+                  *(start + "httpServer:\n" + PASSWORD for start in ("  rules: []\n", "{rules: []}\n", "rules: []\n---\n", "a: 'x\n"))]
 STATE = "kafka_server_raft_metrics_current_state"
 
 
