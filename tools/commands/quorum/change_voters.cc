@@ -33,8 +33,16 @@ std::string advice_for(ErrorCode error, const ControllerAccess& access) {
     case ErrorCode::duplicate_voter: return "it is already a voter; to change its directory, remove it first";
     case ErrorCode::voter_not_found:
       return access.advise("quorum replication") + " shows the ids and directories of the voters";
+    case ErrorCode::not_leader_or_follower:
+      return "the next leader may still commit the change; check " + access.advise("quorum status");
     default: return "nothing was changed";
   }
+}
+
+// A leader that loses its role may have written the change already, so the result is then unknown.
+Stop refused_change(const Leader& leader, const auto& answer, const ControllerAccess& access) {
+  return {answer.error_code == ErrorCode::not_leader_or_follower ? exit_unavailable : exit_failed,
+          refusal_text(leader, answer.error_code, answer.error_message, advice_for(answer.error_code, access))};
 }
 
 std::string not_visible(const ControllerAccess& access) {
@@ -112,8 +120,9 @@ messages::AddRaftVoterRequest request_to_add(const core::Voter& voter, const Lea
 std::string refusal_text(const Leader& leader, ErrorCode error, std::optional<std::string_view> message,
                          const std::string& advice) {
   const bool is_denied = error == ErrorCode::cluster_authorization_failed;
-  return fmt::format("{}: the leader refused: {}{}{} ({})", leader.address, name(error), message ? ", " : "",
-                     message.value_or(""), is_denied ? "this needs the right to ALTER the cluster" : advice);
+  return fmt::format("{}: the leader refused: {}{}{} ({})", leader.address, name(error),
+                     message.value_or("").empty() ? "" : ", ", message.value_or(""),
+                     is_denied ? "this needs the right to ALTER the cluster" : advice);
 }
 
 QuorumView add_voter(const ChangeOptions& options, const core::Voter& voter) {
@@ -137,9 +146,9 @@ QuorumView add_voter(const ChangeOptions& options, const core::Voter& voter) {
     const ErrorCode error = answer.error_code;
     if (error == ErrorCode::none || (error == ErrorCode::duplicate_voter && !options.force))
       return quorum.wait_until(is_added, visible_within, not_visible(options.search));
-    const std::string refusal = refusal_text(leader, error, answer.error_message, advice_for(error, options.search));
+    const Stop refusal = refused_change(leader, answer, options.search);
     const bool may_pass = error == ErrorCode::request_timed_out || error == ErrorCode::not_leader_or_follower;
-    if (!may_pass || !wait.again(refusal)) throw Stop(exit_failed, refusal);
+    if (!may_pass || !wait.again(refusal.what())) throw Stop(refusal);
   }
 }
 
@@ -169,8 +178,7 @@ QuorumView remove_voter(const ChangeOptions& options, NodeId id, std::optional<D
   request.voter_id = id;
   request.voter_directory_id = matching[0];
   const auto answer = quorum.ask<messages::RemoveRaftVoterResponse>(request, 0);
-  if (const ErrorCode error = answer.error_code; error != ErrorCode::none)
-    throw Stop(exit_failed, refusal_text(leader, error, answer.error_message, advice_for(error, options.search)));
+  if (answer.error_code != ErrorCode::none) throw refused_change(leader, answer, options.search);
   const auto is_removed = [&](const QuorumView& view) {
     return std::ranges::none_of(view.voters,
                                 [&](const ReplicaView& v) { return v.id == id && v.directory == matching[0]; });

@@ -65,8 +65,8 @@ QuorumView hand_over(Quorum& quorum, NodeId to, std::chrono::milliseconds patien
     messages::HaywardTransferRequest request;
     request.current_leader_epoch = before.epoch;
     request.voter_id = to;
-    const auto answer = try_step([&] { return quorum.ask<messages::HaywardTransferResponse>(request, 0); });
-    if (!answer) throw Stop(exit_unavailable, "the result of the transfer is unknown: {}", answer.error().what());
+    const auto answer = quorum.connection().call<messages::HaywardTransferResponse>(request, 0);
+    if (!answer) throw Stop(exit_unavailable, "the result of the transfer is unknown: {}", answer.error());
     if (answer->error_code == ErrorCode::none) {
       return quorum.wait_until(
           [&](const QuorumView& view) { return view.epoch > before.epoch && view.high_watermark >= 0; }, timeout,

@@ -27,6 +27,8 @@ class Quorum {
   Leader& leader();
   void forget_leader();
 
+  // For a caller that must know whether its request was sent. A failure to connect throws.
+  Client& connection();
   // Sends the request once. The strings and arrays in the response are valid until the next request.
   template <class Response, class Request>
   Response ask(const Request& request, std::int16_t version) {
@@ -41,8 +43,6 @@ class Quorum {
                         const std::string& otherwise);
 
  private:
-  Client& connection();
-
   LeaderSearchOptions given_, known_;
   std::optional<std::string> cluster_id_;
   std::optional<Leader> leader_;
