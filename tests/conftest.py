@@ -97,6 +97,7 @@ def pytest_runtest_makereport(item, call):
 @pytest.fixture(scope="module", autouse=True)
 def reserved_ports():
     yield
+    jvm_module.end_leftover_clients()
     processes.release_ports()
 
 

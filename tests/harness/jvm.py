@@ -1,5 +1,6 @@
 """One long-lived JVM for each Kafka version. It runs Kafka's tools, codec and log decoder without a JVM start per
 call."""
+import contextlib
 import hashlib
 import json
 import os
@@ -7,6 +8,7 @@ import pathlib
 import selectors
 import subprocess
 import tempfile
+import weakref
 
 from . import kafka_jars
 
@@ -78,7 +80,17 @@ def compile_classes(version):
     stamp.write_text(digest)
 
 
+def end_leftover_clients():
+    """Some tools close their clients only when their JVM ends. Such a client would try its old port for ever, which costs much CPU
+    time, and disturbs the next test that gets this port. The next call starts a new JVM."""
+    for jvm in list(Jvm.instances):
+        if jvm.has_leftover_clients():
+            jvm.stop()
+
+
 class Jvm:
+    instances = weakref.WeakSet()
+
     def __init__(self, version: str = kafka_jars.DEFAULT_VERSION, heap="512m"):
         self.version, self.lib = version, kafka_jars.lib(version)
         release = kafka_jars.release(version)
@@ -86,6 +98,7 @@ class Jvm:
         compile_classes(version)
         self.command = kafka_jars.java("Harness", version=version, heap=heap, options=[kafka_jars.logging_option(version, SOURCES)])
         self.start()
+        self.instances.add(self)
 
     def start(self):
         self.log = tempfile.TemporaryFile("w+")
@@ -94,7 +107,7 @@ class Jvm:
         self.selector.register(self.process.stdout, selectors.EVENT_READ)
 
     def call(self, op, timeout=120, **fields):
-        if self.process.poll() is not None:  # the JVM has ended because an earlier call failed
+        if self.process.poll() is not None:  # an earlier call has failed, or has left a client behind
             self.start()
         self.process.stdin.write(json.dumps({"op": op, **fields}) + "\n")
         self.process.stdin.flush()
@@ -134,6 +147,13 @@ class Jvm:
     def records(self, *files):
         """The records of log or checkpoint files, decoded by Kafka's code."""
         return self.call("records", files=[str(f) for f in files])["records"]
+
+    def has_leftover_clients(self):
+        names = []
+        for file in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/comm") if self.process.poll() is None else ():
+            with contextlib.suppress(OSError):  # the thread has ended
+                names.append(file.read_text())
+        return any(name.startswith(("kafka-admin-", "kafka-producer-")) for name in names)
 
     def stop(self):
         self.selector.close()
