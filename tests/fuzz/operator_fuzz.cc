@@ -126,7 +126,7 @@ void list_broker(const Parts& parts) {
   put("listing", recovery::list_replicas({"disk"}));
   try {
     recovery::read_listing("listing");
-  } catch (const Stop&) {
+  } catch (const tools::Stop&) {
     HAYWARD_ASSERT(false, "each listing can be read again");
   }
 }
@@ -166,7 +166,7 @@ void plan_recovery(const Parts& parts, bool from_aside) {
   fs::remove(folder / "flush-mark");
   try {
     const recovery::Metadata recovered(recovery::read_copy("backup"));
-  } catch (const Stop& stop) {
+  } catch (const tools::Stop& stop) {
     HAYWARD_ASSERT(false, stop.what());
   }
 }
@@ -200,7 +200,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       case 'b': plan_recovery(parts, data[0] == 'a'); break;
       default: read_small_texts(parts[0]);
     }
-  } catch (const Stop&) {  // the commands report these two as errors
+  } catch (const tools::Stop&) {  // the commands report these two as errors
     return 0;
   } catch (const fs::filesystem_error&) {
     return 0;

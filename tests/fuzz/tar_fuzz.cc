@@ -48,7 +48,7 @@ bool unpack(std::string stream) {
   try {
     const fs::path copies = recovery::unpack_copies(in.get(), target);
     HAYWARD_ASSERT(is_within(copies, target) && fs::is_directory(copies), "the copies are in the target");
-  } catch (const Stop&) {  // the command reports these two as errors
+  } catch (const hayward::tools::Stop&) {  // the command reports these two as errors
     is_accepted = false;
   } catch (const fs::filesystem_error&) {
     is_accepted = false;

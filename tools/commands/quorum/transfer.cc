@@ -59,7 +59,7 @@ void refuse_java(Leader& leader) {
 QuorumView hand_over(Quorum& quorum, NodeId to, std::chrono::milliseconds patience) {
   const std::chrono::milliseconds timeout(quorum.known().timeout_ms);
   for (Wait wait(patience, std::chrono::milliseconds(200));; quorum.forget_leader()) {
-    const QuorumView before = quorum.leader().view;
+    QuorumView before = quorum.leader().view;
     if (before.leader == to) return before;
     refuse_java(quorum.leader());
     messages::HaywardTransferRequest request;
