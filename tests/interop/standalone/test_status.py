@@ -145,7 +145,7 @@ def test_a_wait_ends_with_the_goal_or_at_its_limit(cluster):
         begun = time.monotonic()
         done = run(*command, "--wait", "1s", "--json", *where)
         assert done.returncode == 1 and time.monotonic() - begun >= 1 and "waiting" not in done.stderr, done
-        assert len(done.stdout.splitlines()) == ("add" not in command), "only the last answer is printed"
+        assert len(done.stdout.splitlines()) == 1, "only the last answer is printed"
     with waiting_at_terminal(*commands[0], *where) as first, waiting_at_terminal(*commands[1], *where) as second:
         assert f"voter {dead.node_id} does not fetch" in first and "2 of 3 voters up to date" in second
         dead.start()
