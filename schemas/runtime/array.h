@@ -22,7 +22,12 @@ class Array {
   // Makes a view of memory that another object owns. The owner must live longer than the view.
   constexpr Array(const T* data, std::size_t size)
       : data_(const_cast<T*>(data)), size_(static_cast<std::uint32_t>(size)), capacity_(size_) {}
-  constexpr Array(std::span<const T> view) : Array(view.data(), view.size()) {}
+  // A parameter of the type std::span<const T> would make the compiler instantiate that costly class for each field of
+  // each message.
+  template <class Range>
+    requires requires(const Range& view, const T* data) { data = view.data(); }
+  explicit(!std::ranges::enable_borrowed_range<Range>) constexpr Array(const Range& view)
+      : Array(view.data(), view.size()) {}
 
   static constexpr Array null() {
     Array a;
@@ -45,7 +50,6 @@ class Array {
     HAYWARD_ASSERT(i < size_, "array index");
     return data_[i];
   }
-  constexpr operator std::span<const T>() const { return {data_, size_}; }
 
   // Makes room for `count` elements in total, with memory from `arena`.
   void reserve(Arena& arena, std::size_t count) {

@@ -12,7 +12,18 @@ from tests.harness.kafka_jars import cache_dir
 PROGRAM, PREPROCESSOR = "clang-tidy-22", "clang++-22"
 CONFIGURATION = ".clang-tidy"
 COMMAND = (PROGRAM, "--quiet", f"--config-file={CONFIGURATION}", "--header-filter=.*")
+LANGUAGE = ("-std=c++23", "-w")
+LIBRARY_HEADERS = ("algorithm array chrono deque expected filesystem functional map memory mutex optional ranges set span string thread "
+                   "unordered_map variant vector fmt/format.h fmt/ranges.h gtest/gtest.h").split()
 LINE_MARKER = re.compile(rb'\n# \d+ "(.+)"')
+
+
+def precompile(folder):
+    """Parsing the headers of the libraries would take half of the time, so all groups share them. Returns the file for `passes`."""
+    source, result = pathlib.Path(folder, "libraries.h"), pathlib.Path(folder, "libraries.pch")
+    source.write_text("".join(f"#include <{header}>\n" for header in LIBRARY_HEADERS))
+    subprocess.run([PREPROCESSOR, *LANGUAGE, "-fpch-instantiate-templates", "-xc++-header", source, "-o", result], check=True)
+    return result
 
 
 def fingerprint(root, unit, options, reported):
@@ -27,7 +38,8 @@ def fingerprint(root, unit, options, reported):
     return hashlib.sha256(b"\0".join(parts).replace(bytes(root), b"")).hexdigest()
 
 
-def run(root, unit, options, reported):
+def run(root, unit, options, reported, precompiled):
+    options = [*options, "-include-pch", precompiled] if precompiled else options
     with tempfile.NamedTemporaryFile("w", suffix=".cc") as file:
         file.write(unit)
         file.flush()
@@ -35,13 +47,13 @@ def run(root, unit, options, reported):
         return subprocess.run([*COMMAND, f"--line-filter={lines}", file.name, "--", *options], cwd=root).returncode == 0
 
 
-def passes(root, group, options, reported):
+def passes(root, group, options, reported, precompiled=None):
     """Only findings in the files `reported` count. All paths are relative to `root`."""
-    inputs = root, "".join(f'#include "{path}"\n' for path in group), ["-std=c++23", "-w", *options], reported
+    inputs = root, "".join(f'#include "{path}"\n' for path in group), [*LANGUAGE, *options], reported
     passed, name = cache_dir() / "clang-tidy", fingerprint(*inputs)
     if name and (passed / name).exists():
         return True
-    if not run(*inputs):
+    if not run(*inputs, precompiled):
         return False
     if name and name == fingerprint(*inputs):  # somebody may have saved a file during the check
         passed.mkdir(parents=True, exist_ok=True)

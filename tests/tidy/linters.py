@@ -81,8 +81,9 @@ def translation_units(build, files):
 
 def check_cpp(build, files):
     files = [path for path in files if path.endswith((".cc", ".h"))]
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
-        return all(list(threads.map(lambda unit: clang_tidy.passes(ROOT, *unit, files), translation_units(build, files))))
+    with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
+        precompiled = clang_tidy.precompile(folder)
+        return all(list(threads.map(lambda unit: clang_tidy.passes(ROOT, *unit, files, precompiled), translation_units(build, files))))
 
 
 def main():

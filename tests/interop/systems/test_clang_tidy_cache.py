@@ -45,3 +45,10 @@ def test_a_changed_file_fails_each_time(clone, name, old, new):
 def test_another_option_and_the_end_of_an_exemption_are_noticed(clone):
     assert not passes(clone, options=["-DMORE"])
     assert not passes(clone, reported=["old.h"])
+
+
+def test_the_precompiled_libraries_hide_no_finding(clone, tmp_path):
+    precompiled = clang_tidy.precompile(tmp_path)
+    for value, is_clean in ("0", False), ("nullptr", True):
+        (clone / "new.h").write_text(f"#include <vector>\nstd::vector<int>* numbers = {value};\n")
+        assert clang_tidy.passes(clone, ["main.cc"], [f"-I{clone}"], ["main.cc", "new.h"], precompiled) == is_clean

@@ -146,8 +146,8 @@ bool RunningQuorum::may_allow_everyone() {
   const std::string id = std::to_string(quorum_.leader().view.leader.value);
   Arena arena;
   messages::DescribeConfigsRequest request;
-  request.resources.push_back(arena, {static_cast<std::int8_t>(core::ConfigResourceType::broker), id,
-                                      Array(std::span<const std::string_view>(keys))});
+  request.resources.push_back(
+      arena, {static_cast<std::int8_t>(core::ConfigResourceType::broker), id, Array<std::string_view>(keys)});
   const auto response = try_step([&] { return quorum_.ask<messages::DescribeConfigsResponse>(request, 4); });
   if (!response || response->results.size() != 1) return true;
   const auto& configs = response->results[0].configs;

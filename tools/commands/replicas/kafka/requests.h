@@ -34,7 +34,7 @@ inline messages::DescribeConfigsResponse describe_configs(Connection& broker, st
     auto& resource = request.resources.push_back(arena);
     resource.resource_type = type;
     resource.resource_name = name;
-    resource.configuration_keys = keys.empty() ? Array<std::string_view>::null() : Array(keys);
+    resource.configuration_keys = keys.empty() ? Array<std::string_view>::null() : Array<std::string_view>(keys);
   }
   const auto response = broker.ask<messages::DescribeConfigsResponse>(request, 4);
   if (response.results.size() != names.size()) throw Unavailable(broker.address() + " leaves out configs");
