@@ -48,3 +48,10 @@ function(hayward_add_googletest name)
     "$<TARGET_FILE:${program}>;${CMAKE_CURRENT_SOURCE_DIR};$<TARGET_PROPERTY:${program},SOURCES>\n")
 endfunction()
 set(HAYWARD_FORMS quick all long)
+
+# hayward_sanitize_only_in_long_form() is for the tests of a folder whose code is costly to compile, and does not run in the controller.
+macro(hayward_sanitize_only_in_long_form)
+  if(HAYWARD_SANITIZE)
+    set(HAYWARD_FORMS long)
+  endif()
+endmacro()

@@ -16,6 +16,11 @@ if(HAYWARD_SANITIZE)
   if(HAYWARD_SANITIZE MATCHES "undefined")
     # The vptr check needs RTTI, which pure targets do not have.
     target_compile_options(hayward_flags INTERFACE -fno-sanitize=vptr)
+    # These checks guard each use of a pointer, and cost a fifth of the compile time. The address sanitizer finds most of their
+    # faults too, so only the long form has them.
+    if(NOT HAYWARD_FUZZ)
+      target_compile_options(hayward_flags INTERFACE -fno-sanitize=null,alignment,pointer-overflow,object-size)
+    endif()
   endif()
 endif()
 if(HAYWARD_MUTANTS)

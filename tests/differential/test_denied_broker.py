@@ -8,7 +8,7 @@ from tests.harness.processes import wait_until
 REFUSED = "UNKNOWN_SERVER_ERROR in FETCH response"
 
 
-@pytest.mark.parametrize("kind, survives", [("java", False), ("hayward", True)])
+@pytest.mark.parametrize("kind, survives", [pytest.param("java", False, marks=pytest.mark.slow), ("hayward", True)])
 def test_a_broker_without_permission_exits_with_java_and_retries_with_hayward(cluster, host, tmp_path, kind, survives):
     authority = certificates.Authority(tmp_path / "certificates")
     node, stranger = authority.sign("node"), authority.sign("stranger")

@@ -156,6 +156,7 @@ def test_a_killed_broker_whose_address_vanishes_is_fenced_early(day):
     day.wait_fenced_early(LONE_BROKER)
 
 
+@pytest.mark.slow
 @drill
 def test_a_dead_machine_is_fenced_early_when_silence_counts(day):
     day.watch_in_mode("silent")
@@ -171,6 +172,7 @@ def test_the_lease_decides_about_a_dead_machine_by_default(day):
     assert not day.named("fencing it now"), day.logged()
 
 
+@pytest.mark.slow
 @drill
 def test_the_detection_can_be_turned_off_at_run_time(day):
     day.set_config(DETECTION, "off")
@@ -179,6 +181,7 @@ def test_the_detection_can_be_turned_off_at_run_time(day):
     assert not day.named("seems to have crashed"), day.logged()
 
 
+@pytest.mark.slow
 @drill
 def test_fast_failover_can_be_turned_off_at_run_time(day):
     day.set_config(FAST_FAILOVER, "false")
@@ -189,6 +192,7 @@ def test_fast_failover_can_be_turned_off_at_run_time(day):
     assert day.quorum.wait_caught_up()["epoch"] == day.before["epoch"], day.logged()
 
 
+@pytest.mark.slow
 @drill
 def test_the_observing_mode_tells_what_it_would_have_done(day):
     killed, silent = RACK[:2]

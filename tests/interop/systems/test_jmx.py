@@ -83,7 +83,7 @@ class Node(CombinedNode):
 
 @pytest.mark.parametrize("version", [*(pytest.param(older, marks=pytest.mark.slow) for older in (kafka_jars.OLDEST, *kafka_jars.RELEASES[:-1])),
                                      kafka_jars.DEFAULT_VERSION])
-@pytest.mark.parametrize("kind", MISSING)
+@pytest.mark.parametrize("kind", ["combined", pytest.param("pure", marks=pytest.mark.slow)])
 def test_names_attributes_and_types_are_those_of_java(cluster, client, kind, version):
     node = Node(cluster, client, kind, version)
 

@@ -404,8 +404,8 @@ def test_the_long_form_has_each_outage_and_proxy_in_both_layouts_and_none_under_
     assert not {after for run in runs for name, after in itertools.pairwise(run) if name == "switch_to_java"} & set(plan.OUTAGES)
 
 
-def test_the_seed_of_ci_has_what_the_faults_of_0_3_0_need():
-    chosen = plan.Plan(plan.CI_SEED)
+def test_the_short_seed_has_what_the_faults_of_0_3_0_need():
+    chosen = plan.Plan(plan.SHORT_SEED)
     assert chosen.is_combined and "librdkafka-2.1" in chosen.applications and not chosen.begins_with_upgrade
     assert all(name.startswith(("java", "librdkafka")) for name in chosen.applications)
-    assert set(itertools.islice(chosen.events(), plan.CI_ROUNDS)) == {*plan.OPENING, "cut_power", "freeze_machine"}
+    assert set(itertools.islice(chosen.events(), plan.SHORT_ROUNDS)) == {*plan.OPENING, "cut_power", "freeze_machine"}

@@ -59,7 +59,7 @@ def log_in(port, service="kafka", **options):
         return sent, (error, text) if error else user_of(login.socket)
 
 
-@pytest.mark.parametrize("kind", ["java", "hayward"])
+@pytest.mark.parametrize("kind", [pytest.param("java", marks=pytest.mark.slow), "hayward"])
 def test_clients_log_in_with_kerberos_tickets(cluster, realm, monkeypatch, kind):
     """Java's clients do not ask for mutual authentication, but those of other libraries do."""
     monkeypatch.setenv("KRB5_CLIENT_KTNAME", str(realm.key_tab("alice")))

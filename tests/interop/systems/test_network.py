@@ -21,7 +21,7 @@ PARTS = {"network_partitions": (ALONE, "network_partitions.py"),
          **{f"random_failures-{seed}": (AS_ROOT, f"random_failures.py::test_applications_lose_nothing_and_go_on[{seed}]") for seed in SEEDS}}
 
 
-@pytest.mark.parametrize("part", PARTS)
+@pytest.mark.parametrize("part", [pytest.param(part, marks=pytest.mark.slow if part.startswith("random_failures") else ()) for part in PARTS])
 def test_the_tests_in_a_network_namespace_pass(jvm, part, record_property):
     tried = subprocess.run([*ALONE, "sh", "-c", CHECK_SUPPORT], capture_output=True, text=True)
     if tried.returncode != 0:

@@ -238,7 +238,8 @@ def start_lone_broker(cluster, version, settings):
 
 
 @pytest.mark.parametrize("version, settings", [
-    *((version, {}) for version in (kafka_jars.OLDEST, *kafka_jars.RELEASES)),
+    (kafka_jars.OLDEST, {}), *(pytest.param(older, {}, marks=pytest.mark.slow) for older in kafka_jars.RELEASES[:-1]),
+    (kafka_jars.DEFAULT_VERSION, {}),
     pytest.param(kafka_jars.DEFAULT_VERSION, {"socket.receive.buffer.bytes": 1 << 20}, id="large-buffer")])
 def test_the_handshakes_of_each_release_prove_that_no_proxy_is_between(cluster, jvm, version, settings):
     """Kafka does not promise which of its sockets get a receive buffer. A release that changes this would only be fenced by its lease."""

@@ -75,7 +75,7 @@ def test_scripts_find_the_jvm_of_a_combined_node_and_not_its_child(cluster, jvm,
     node.wait_for_exit(143)
 
 
-@pytest.mark.parametrize("kind", ["hayward", "java"])
+@pytest.mark.parametrize("kind", ["hayward", pytest.param("java", marks=pytest.mark.slow)])
 @pytest.mark.parametrize("early", ["CONTROLLER,SECOND", "CONTROLLER"])
 def test_the_start_is_logged_without_a_quorum_unless_a_listener_waits_for_the_acls(cluster, jvm, kind, early):
     quorum = Quorum(cluster, jvm, [kind, "hayward", "hayward"], settings=security.SETTINGS, start=False)

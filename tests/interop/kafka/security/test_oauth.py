@@ -10,7 +10,7 @@ from tests.harness.quorum import Quorum
 from tests.harness.sasl import Login
 
 REFUSED = b'{"status":"invalid_token"}'
-at_both = pytest.mark.parametrize("kind", ["java", "hayward"])
+at_both = pytest.mark.parametrize("kind", [pytest.param("java", marks=pytest.mark.slow), "hayward"])
 
 
 @pytest.fixture

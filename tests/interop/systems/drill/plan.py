@@ -18,10 +18,10 @@ def draw(deck, chance):
 
 
 # This seed has combined nodes and an old librdkafka, which the faults of 0.3.0 need. It builds nothing with Go or npm.
-CI_SEED, CI_ROUNDS = 2197, 5
+SHORT_SEED, SHORT_ROUNDS = 2197, 5
 LONG_SEEDS, LONG_ROUNDS = range(16), 32
-SEEDS = [int(seed) for seed in listed("HAYWARD_SEEDS")] or (list(LONG_SEEDS) if LONG else [CI_SEED])
-ROUNDS = int(os.environ.get("HAYWARD_ROUNDS", LONG_ROUNDS if LONG else CI_ROUNDS))
+SEEDS = [int(seed) for seed in listed("HAYWARD_SEEDS")] or (list(LONG_SEEDS) if LONG else [SHORT_SEED])
+ROUNDS = int(os.environ.get("HAYWARD_ROUNDS", LONG_ROUNDS if LONG else SHORT_ROUNDS))
 APPLICATIONS = 3
 # An event's weight is how often it occurs before any is drawn anew. The slow ones are the rare ones.
 ROUTINE = {"rolling_restart": 1, "whole_restart": 1, "preferred_election": 3, "restart": 3, "drain": 1, "switch_to_java": 1}

@@ -1,1 +1,2 @@
+hayward_sanitize_only_in_long_form()
 hayward_test(test_load LINKS hayward_load hayward_sim)

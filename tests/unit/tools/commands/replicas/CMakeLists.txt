@@ -1,1 +1,2 @@
+hayward_sanitize_only_in_long_form()
 hayward_test(test_replicas LINKS hayward_replicas)
