@@ -81,7 +81,8 @@ CONTENTS = {
 }
 
 
-@pytest.mark.parametrize("content", ["zeros", *(pytest.param(name, marks=pytest.mark.slow) for name in list(CONTENTS)[1:])])
+@pytest.mark.slow
+@pytest.mark.parametrize("content", CONTENTS)
 def test_a_file_at_the_limit_causes_no_crash(uses, tmp_path, content):
     path = tmp_path / "large"
     path.write_bytes(CONTENTS[content]())

@@ -38,7 +38,8 @@ def write(producer: confluent_kafka.Producer, topic: str, value: str) -> None:
     assert producer.flush(PATIENCE_S) == 0
 
 
-@pytest.mark.parametrize("version", [kafka_jars.DEFAULT_VERSION, pytest.param(REPEATS_MARKERS, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("version", [kafka_jars.DEFAULT_VERSION, REPEATS_MARKERS])
 def test_the_advice_ends_only_transactions_that_hang(cluster: Cluster, jvm: Any, version: str) -> None:
     controller = cluster.hayward(start=False, format=False, settings=PATIENT_CONTROLLER)
     jvm.tool("storage", "format", "-t", CLUSTER_ID, "-c", controller.config, "--standalone", "--release-version", "4.2")

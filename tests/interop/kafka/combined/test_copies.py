@@ -48,6 +48,7 @@ def controllers_alone(cluster, nodes):
         assert alone.stop() == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("quorum, count", [("static", 3), ("dynamic", 1)])
 def test_listings_keep_the_topics_that_are_newer_than_the_backup(cluster, tmp_path, quorum, count):
     nodes = CombinedNodes(cluster, ["hayward"] * count, dynamic=quorum == "dynamic")

@@ -162,9 +162,10 @@ def test_a_raft_client_that_asks_for_the_voters_lock_ends_the_start(node, tmp_pa
     ("kafka/kafka-version.properties", b"=4.4.0", b"=4.5.0", "but this is 4.5.0"),
     ("kafka/raft/KafkaRaftManager.class", name_in_class(b"nodeId"), name_in_class(b"brokerId"), "the Raft client is no observer"),
     ("kafka/raft/KafkaRaftManager*.class", *OTHER_DIRECTORY, "uses the voter's log"),
-    ("kafka/server/KafkaRaftServer.class", name_in_class(b"controller"), name_in_class(b"renamed"), "NoSuchFieldException: controller"),
-    ("org/apache/kafka/image/loader/MetadataLoader.class", name_in_class(b"uninitializedPublishers"), name_in_class(b"renamed"),
-     "NoSuchFieldException: uninitializedPublishers")],
+    pytest.param("kafka/server/KafkaRaftServer.class", name_in_class(b"controller"), name_in_class(b"renamed"),
+                 "NoSuchFieldException: controller", marks=pytest.mark.slow),
+    pytest.param("org/apache/kafka/image/loader/MetadataLoader.class", name_in_class(b"uninitializedPublishers"), name_in_class(b"renamed"),
+                 "NoSuchFieldException: uninitializedPublishers", marks=pytest.mark.slow)],
     ids=["release", "id", "directory", "field", "loader"])
 def test_a_kafka_that_behaves_otherwise_runs_plain_java(node, jvm, tmp_path, monkeypatch, files, old, new, reason):
     monkeypatch.chdir(tmp_path)

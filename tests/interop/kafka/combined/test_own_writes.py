@@ -45,12 +45,13 @@ def start(cluster, shape, kind, version, settings=OPEN):
     return [cluster.broker(controller, settings=OPEN, version=version)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shape, version, busy", [
     ("1", kafka_jars.DEFAULT_VERSION, None),
-    pytest.param("1", kafka_jars.DEFAULT_VERSION, "cores", marks=[pytest.mark.slow, pytest.mark.alone]),
-    pytest.param("1", kafka_jars.DEFAULT_VERSION, "disk", marks=[pytest.mark.slow, pytest.mark.alone]),
-    pytest.param("1", kafka_jars.OLDEST, None, marks=pytest.mark.slow), pytest.param("3", kafka_jars.DEFAULT_VERSION, None, marks=pytest.mark.slow),
-    pytest.param("dedicated", kafka_jars.DEFAULT_VERSION, None, marks=pytest.mark.slow)])
+    pytest.param("1", kafka_jars.DEFAULT_VERSION, "cores", marks=pytest.mark.alone),
+    pytest.param("1", kafka_jars.DEFAULT_VERSION, "disk", marks=pytest.mark.alone),
+    ("1", kafka_jars.OLDEST, None), ("3", kafka_jars.DEFAULT_VERSION, None),
+    ("dedicated", kafka_jars.DEFAULT_VERSION, None)])
 def test_a_client_reads_its_own_changes_as_often_as_under_java(tmp_path, jvm, tell, shape, version, busy):
     with contextlib.ExitStack() as cleanup:
         brokers_of = {}

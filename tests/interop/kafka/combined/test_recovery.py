@@ -53,8 +53,8 @@ def test_the_only_voter_gets_its_log_back_from_its_broker(cluster, quorum, fault
         nodes.stop(1)
 
 
-@pytest.mark.parametrize("quorum, voter", [("dynamic", "empty"), pytest.param("static", "empty", marks=pytest.mark.slow),
-                                           pytest.param("static", "old", marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("quorum, voter", [("dynamic", "empty"), ("static", "empty"), ("static", "old")])
 def test_a_damaged_copy_stops_the_only_voter_just_if_that_has_lost_records(cluster, tmp_path, quorum, voter):
     nodes = CombinedNodes(cluster, ["hayward"], dynamic=quorum == "dynamic")
     follow_guide(tmp_path, "Make a backup", controllers=nodes.controllers)
@@ -124,6 +124,7 @@ def test_two_voters_take_back_a_third_that_has_kept_only_its_partitions(cluster,
     assert consume(nodes, topic) == ["kept"]
 
 
+@pytest.mark.slow
 def test_one_voter_is_repaired_and_refilled(cluster):
     nodes = CombinedNodes(cluster, ["hayward"] * 3)
     node, topic = nodes.nodes[1], nodes.write((1,))

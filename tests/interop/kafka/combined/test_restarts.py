@@ -50,7 +50,7 @@ def assert_nothing_is_lost(nodes, topic):
     assert not [alarm for node in nodes.nodes.values() for alarm in ALARMS if alarm in node.log()]
 
 
-@pytest.mark.slow(reason="CI keeps the simulator, the drill with applications, and the first switch on the newest release")
+@pytest.mark.slow(reason="CI keeps the simulator, and the first switch on the newest release")
 def test_all_nodes_stop_and_one_starts_early(cluster, links):
     authority = certificates.Authority(cluster.folder / "keys")
     nodes = CombinedNodes(cluster, ["hayward"] * 3, prepare=links.prepare,
@@ -206,7 +206,8 @@ def test_an_uncommitted_tail_of_the_voter_does_not_reach_its_broker(cluster, lin
     assert list(leader.metadata_log.glob("*.aside")) and b"uncommitted" not in max(leader.broker_copy.glob("*.log")).read_bytes()
 
 
-@pytest.mark.parametrize("version", [pytest.param(kafka_jars.OLDEST, marks=pytest.mark.slow), kafka_jars.DEFAULT_VERSION])
+@pytest.mark.slow
+@pytest.mark.parametrize("version", [kafka_jars.OLDEST, kafka_jars.DEFAULT_VERSION])
 def test_a_pure_broker_gets_a_new_metadata_log(cluster, links, version):
     nodes = CombinedNodes(cluster, ["hayward"], version=version, prepare=links.prepare)
     quorum = {key: nodes.controller.settings.get(key, "") for key in nodes.quorum_properties}

@@ -50,6 +50,7 @@ def test_a_directory_with_only_meta_properties_begins_at_the_level_of_its_kafka(
     assert [record["data"]["featureLevel"] for record in node.records(jvm, "FeatureLevelRecord")] == [LEVELS[level]]
 
 
+@pytest.mark.slow
 def test_a_bootstrap_file_of_a_level_that_this_kafka_has_dropped_does_not_matter(make, jvm):
     node = make().format(jvm)
     serves(node, jvm)
@@ -59,6 +60,7 @@ def test_a_bootstrap_file_of_a_level_that_this_kafka_has_dropped_does_not_matter
     serves(node, jvm)
 
 
+@pytest.mark.slow
 def test_a_start_that_kafka_refuses_changes_no_file(make, jvm):
     node = make().format(jvm)
     serves(node, jvm)
@@ -111,6 +113,7 @@ def test_a_broker_that_finds_no_leader_ends_the_start(make, jvm):
     assert "loader is still catching up" in log and "unable to register with the controller quorum" in log and "Halting" not in log
 
 
+@pytest.mark.slow
 def test_the_voter_stays_when_kafka_stops_its_broker(cluster, kind):
     def add_disk(node):
         node.configure({"metadata.log.dir": node.data, "log.dirs": f"{node.folder}/first,{node.folder}/second"})

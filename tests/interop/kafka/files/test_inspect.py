@@ -4,6 +4,8 @@ import json
 import os
 import subprocess
 
+import pytest
+
 from tests.harness.processes import HAYWARD, wait_until
 
 
@@ -165,6 +167,7 @@ def test_inspect_does_not_delete_the_lock_of_a_running_controller(cluster, jvm):
         assert not holds_lock(controller)
 
 
+@pytest.mark.slow
 def test_inspect_reports_no_damage_while_records_are_written(cluster):
     """While the controller writes a batch, the file contains only a part of it. This is not reported as damage."""
     hayward = cluster.hayward()

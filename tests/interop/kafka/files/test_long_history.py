@@ -2,6 +2,8 @@
 import os
 import subprocess
 
+import pytest
+
 from tests.harness import wire
 from tests.harness.commands import on_small_disk
 from tests.harness.incidents import create_topics, set_config
@@ -21,6 +23,7 @@ def history_files(node, kind="log"):
     return sorted(node.metadata_log.glob(f"*.{kind}.*.history"))
 
 
+@pytest.mark.slow
 def test_a_change_can_be_undone_after_retention_has_removed_it(cluster, tmp_path):
     quorum = Quorum(cluster, None, ["hayward"] * 3)
     register_broker(*quorum.addresses)

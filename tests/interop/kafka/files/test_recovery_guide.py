@@ -244,6 +244,7 @@ def go_back_to_the_backup(site, voter):
         "quorum", "add", "--config", site.quorum.nodes[3002].config, "--bootstrap-controller", voter.bootstrap).returncode == 0, 60, 1)
 
 
+@pytest.mark.slow
 def test_dynamic_quorum(cluster, jvm):
     site = Site(cluster, jvm, 2, dynamic=True)
     site.create("first")

@@ -56,7 +56,8 @@ def test_old_requests_configs_and_settings_work_as_under_java(cluster, old_jvm):
     assert "unknown key" not in node.log()
 
 
-@pytest.mark.parametrize("release, level", [(kafka_jars.DEFAULT_VERSION, "3.9"), pytest.param(kafka_jars.RELEASES[0], "3.3", marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("release, level", [(kafka_jars.DEFAULT_VERSION, "3.9"), (kafka_jars.RELEASES[0], "3.3")])
 def test_the_brokers_are_upgraded_under_load(cluster, jvm, old_jvm, release, level):
     quorum = single(cluster, jvm, format_flags=("--release-version", level))
     brokers = OldBrokers(cluster, old_jvm, quorum, 2)

@@ -25,7 +25,8 @@ def check_commands(quorum, topic, backup):
     assert topic in hayward("inspect", "--records", backup)
 
 
-@pytest.mark.parametrize("kind", ["static", pytest.param("dynamic", marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["static", "dynamic"])
 def test_the_migration_and_the_way_back(cluster, old_jvm, kind):
     quorum = Quorum(cluster, old_jvm, [JAVA] * 3, dynamic=kind == "dynamic", settings={**PATIENT_CONTROLLER, **MANY_SNAPSHOTS})
     brokers, creator = OldBrokers(cluster, old_jvm, quorum), quorum.creator()

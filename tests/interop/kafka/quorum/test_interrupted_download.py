@@ -3,6 +3,8 @@ also delete the snapshot during the download. A unit test covers this, because J
 to delete: tests/unit/engine/core/node/snapshot_download_test.cc.)"""
 import shutil
 
+import pytest
+
 from tests.harness.processes import wait_until
 
 TOPICS = 60
@@ -37,6 +39,7 @@ def newest(node):
     return max(node.metadata_log.glob("*.checkpoint"), key=lambda snapshot: snapshot.name)
 
 
+@pytest.mark.slow
 def test_a_voter_catches_up_if_the_leader_dies_during_its_snapshot_download(with_brokers, tell):
     quorum = with_brokers(["java", "hayward", "java"], settings=SETTINGS)
     lost = quorum.nodes[quorum.voters[1]]

@@ -68,7 +68,8 @@ def leader(quorum):
     return quorum.nodes[wait_until(lambda: f"the quorum is healthy; {quorum.logs()}", ask, 60, 0.2)]
 
 
-@pytest.mark.parametrize("settings", [with_certificates, pytest.param(with_passwords, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("settings", [with_certificates, with_passwords])
 def test_an_encrypted_quorum_of_hayward_and_java_serves_a_broker(cluster, jvm, authority, settings):
     """Starts with one Hayward controller and two Java controllers. Later, Hayward replaces one of the Java controllers.
     The broker can create topics while any one of the three nodes is down, also if it was the leader."""
