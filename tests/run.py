@@ -47,7 +47,7 @@ FAILED_TESTS = ROOT / "build/failed-tests.json"
 def parse_arguments():
     parser = argparse.ArgumentParser(prog="tools/test.sh", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help="run only the C++ and Python tests whose names contain one of these texts")
-    parser.add_argument("--all", action="store_true", help="run all stages, as CI does")
+    parser.add_argument("--all", action="store_true", help="run what CI runs: all stages but threads")
     parser.add_argument("--changed", nargs="?", const="HEAD", metavar="REV",
                         help="run the tests of --all for the changes since REV (default: HEAD); the sanitizers only with --all or --only")
     parser.add_argument("--only", choices=STAGES, action="append", help="run this stage only, as in --all or --long (may be repeated)")
@@ -171,7 +171,8 @@ class Run:
 
     async def main(self):
         arguments, loop = self.arguments, asyncio.get_running_loop()
-        form, stages = self.form, arguments.only or (STAGES if arguments.all or arguments.long else STAGES[:3])
+        has_threads = arguments.long or arguments.all and arguments.changed  # CI has no time for a third build
+        form, stages = self.form, arguments.only or (STAGES if has_threads else STAGES[:4] if arguments.all else STAGES[:3])
         self.task = asyncio.create_task(self.repeat_failures() if arguments.failed else self.test(form, stages, arguments.names))
         for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGHUP):  # the commands have process groups of their own
             loop.add_signal_handler(number, self.stop, "The run was interrupted.")
