@@ -19,7 +19,7 @@ LINE_MARKER = re.compile(rb'\n# \d+ "(.+)"')
 
 
 def precompile(folder):
-    """Parsing the headers of the libraries would take half of the time, so all groups share them. Returns the file for `passes`."""
+    """Parsing the headers of the libraries is slow, so all groups share them. Returns the file for `passes`."""
     source, result = pathlib.Path(folder, "libraries.h"), pathlib.Path(folder, "libraries.pch")
     source.write_text("".join(f"#include <{header}>\n" for header in LIBRARY_HEADERS))
     subprocess.run([PREPROCESSOR, *LANGUAGE, "-fpch-instantiate-templates", "-xc++-header", source, "-o", result], check=True)

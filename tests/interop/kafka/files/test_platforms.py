@@ -46,7 +46,7 @@ def test_the_first_start_and_a_rolling_restart_log_no_warning(machine, name):
         run_until(0, "metadata:  version", "status", *access, **machine.kubernetes.environment)
         run_until(0, f"{len(nodes)} of {len(nodes)} up to date", "quorum", "status", *access, **machine.kubernetes.environment)
         assert "kafka-agent.jar" in node.log()[since:], "what has no effect is still named"
-    # All brokers start at once in one JVM, so their first TLS handshakes and logins can take longer than they wait.
+    # All brokers start at once in one JVM, so their first TLS handshakes can take longer than they wait. The warning has two wordings.
     warnings = [line for node in nodes for line in warnings_in(node.log()) if "the client closed the connection during the" not in line]
     assert len(nodes) == len(PLATFORMS[name].nodes) and not warnings, "\n".join(warnings)
 
