@@ -60,6 +60,7 @@ void remove_marks(const Configs& configs, NodeId broker, RecordList& records) {
 
 void remove_from_isrs(const HandlerContext& context, std::span<const NodeId> brokers, RecordList& records) {
   PartitionChanges changes(context, records);
+  changes.change_each_partition_once();
   std::vector<NodeId> ascending(brokers.begin(), brokers.end());
   std::ranges::sort(ascending);
   generate_leader_and_isr_updates({.to_remove = ascending}, changes);
@@ -88,6 +89,7 @@ void unfence(const HandlerContext& context, BrokerIncarnation broker, std::span<
              RecordList& records) {
   add_unfence_record(broker, records);
   PartitionChanges changes(context, records);
+  changes.change_each_partition_once();
   const BrokerRegistration* registration = context.image.cluster().broker(broker.id);
   for (const Partition& partition : context.image.topics().leaderless_of(broker.id)) {
     const DirectoryId* dir = partition.directory_of(broker.id);
@@ -140,6 +142,7 @@ void add_unregister_records(const HandlerContext& context, BrokerIncarnation bro
 BrokerChangeKind remove_old_incarnation(const HandlerContext& context, NodeId broker, bool clean_shutdown,
                                         RecordList& records) {
   PartitionChanges changes(context, records);
+  changes.change_each_partition_once();
   const std::span<const NodeId> brokers{&broker, 1};
   const Topics& topics = context.image.topics();
   const bool unclean = records.elr_enabled() && !clean_shutdown;
