@@ -79,7 +79,7 @@ std::expected<bool, Unstorable> replay(NodeState& node, std::span<const Bytes> f
   for (; progress.next < frames.size(); ++progress.next) {
     if (budget.spent()) return false;
     const Offset offset{node.raft.log.end().value + static_cast<std::int64_t>(progress.next)};
-    const events::RecordWatch watch(node, frames[progress.next], offset, progress.elections);
+    const events::RecordWatch watch(events::scene_of(node), frames[progress.next], offset, progress.elections);
     const auto complete = node.image.replay_part(frames[progress.next], offset, budget, &progress.elections);
     if (!complete) {
       // The controller has encoded this record itself. The body of such a record is malformed only if it contains a

@@ -11,13 +11,12 @@
 
 #include "engine/base/address_of.h"
 #include "engine/base/counted.h"
-#include "engine/base/parse_number.h"
 #include "engine/core/control/configs/topic_matches.h"
 #include "engine/core/metadata_version.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/runtime/assert.h"
-#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/lost_metadata.h"
+#include "tools/lib/log_copy/log_report.h"
 
 namespace hayward::tools::status {
 namespace {
@@ -87,32 +86,6 @@ void set_unknown(core::Report& values) {
   values.log_start_offset = values.log_end_offset = values.flushed_offset = no_offset;
   values.uptime_ms = -1;
   values.topic_count = values.partition_count = -1;
-}
-
-void add_quorum_view(Report& report, const QuorumView& view) {
-  core::Report& values = report.values;
-  Arena& arena = *values.arena;
-  values.cluster_id = arena.copy(view.cluster_id);
-  values.leader_id = view.leader;
-  values.epoch = view.epoch;
-  values.high_watermark = Offset{view.high_watermark};
-  for (const ReplicaView& voter : view.voters) {
-    auto& row = values.voters.push_back(arena);
-    const std::size_t colon = voter.address.rfind(':');
-    row.id = voter.id;
-    row.directory_id = voter.directory;
-    row.host = arena.copy(host_of(voter.address));
-    row.port = parse_number<std::uint16_t>(voter.address.substr(colon + 1)).value_or(0);
-    row.log_end_offset = Offset{voter.log_end};
-    if (voter.id != view.leader) row.last_fetch_age_ms = voter.fetched_ago_ms.value_or(-1);
-    row.caught_up_age_ms = voter.caught_up_ago_ms.value_or(-1);
-  }
-  for (const ReplicaView& observer : view.observers) {
-    auto& row = values.observers.push_back(arena);
-    row.id = observer.id;
-    row.log_end_offset = Offset{observer.log_end};
-    row.last_fetch_age_ms = observer.fetched_ago_ms.value_or(-1);
-  }
 }
 
 // Java does not tell its id. A standby that was reached under another name than its advertised one stays unknown.
@@ -260,7 +233,7 @@ void JavaReader::complete(Report& report, const LeaderSearchOptions& options, co
     report.why_no_metadata = "Java's controller tells it only through the leader of the quorum";
     return;
   }
-  add_quorum_view(report, leader->view);
+  recovery::add_quorum_view(leader->view, report.values);
   add_own_node(report, *leader);
   const auto peer = leader->client.peer();
   report.java_leads = peer && peer->implementation() == Implementation::java;

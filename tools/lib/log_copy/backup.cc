@@ -14,22 +14,19 @@
 #include <thread>
 
 #include "engine/base/json.h"
-#include "engine/core/raft/requests/fetch_snapshot.h"
 #include "engine/host/ring/wall_clock.h"
 #include "log/io/batch_check.h"
 #include "log/io/names.h"
 #include "net/inbound/listener.h"
 #include "schemas/batch/batch_reader.h"
-#include "schemas/messages/fetch_response.h"
-#include "schemas/messages/fetch_snapshot_response.h"
 #include "schemas/runtime/assert.h"
 #include "tools/lib/base/stop.h"
 #include "tools/lib/client/lost_metadata.h"
-#include "tools/lib/client/metadata_fetch.h"
 #include "tools/lib/client/quorum.h"
 #include "tools/lib/log_copy/backup_directory.h"
 #include "tools/lib/log_copy/backup_source.h"
 #include "tools/lib/log_copy/copy.h"
+#include "tools/lib/log_copy/log_fetcher.h"
 #include "tools/server/monitor/disk_space.h"
 #include "tools/server/monitor/http_server.h"
 #include "tools/server/monitor/labelled_metrics.h"
@@ -40,9 +37,6 @@
 namespace hayward::tools::recovery {
 namespace {
 
-constexpr std::int16_t fetch_version = 17, fetch_snapshot_version = 1;
-constexpr std::int32_t fetch_wait_ms = 500;
-using Fetched = messages::FetchResponse::PartitionData;
 using Clock = std::chrono::steady_clock;
 
 std::atomic<bool> stop_requested{false};
@@ -56,25 +50,6 @@ void request_stop(int) {
 
 // A problem that another attempt or another leader can solve.
 [[noreturn]] void unavailable(const std::string& line) { throw Stop(exit_unavailable, line); }
-
-void check_code(ErrorCode code) {
-  if (code == ErrorCode::inconsistent_cluster_id)
-    refuse("expected the cluster id of the backup, found a leader with another");
-  if (code == ErrorCode::cluster_authorization_failed)
-    throw Stop(exit_failed, "expected the right CLUSTER_ACTION on the cluster, found CLUSTER_AUTHORIZATION_FAILED");
-  if (code != ErrorCode::none) unavailable("the leader answered " + std::string(name(code)));
-}
-
-auto checked_partition(const auto& partition) {
-  if (!partition) unavailable("expected one partition in the answer");
-  check_code(partition->error_code);
-  return *partition;
-}
-
-std::optional<core::SnapshotId> offered_snapshot(const Fetched& fetched) {
-  if (fetched.snapshot_id.end_offset <= Offset{0}) return std::nullopt;
-  return core::SnapshotId{fetched.snapshot_id.end_offset, fetched.snapshot_id.epoch};
-}
 
 // The metrics of `hayward backup --follow`.
 // Owner: the backup. The main thread sets the numbers, and the thread of the HTTP server reads them.
@@ -154,7 +129,10 @@ class Backup {
         files_(options.directory, options.is_temporary),
         directory_(files_.path()),
         copy_(files_.copy()),
-        cluster_id_(files_.cluster_id()) {}
+        fetcher_(copy_, directory_.string() + ": ", "Keep this backup, and use another directory for a new one"),
+        cluster_id_(fetcher_.cluster_id) {
+    cluster_id_ = files_.cluster_id();
+  }
 
   void run() {
     if (!options_.cluster_id.empty()) check_cluster(options_.cluster_id);
@@ -217,10 +195,8 @@ class Backup {
   void copy_from_leader() {
     const Leader leader = find_source();
     const QuorumView& view = leader.view;
-    auto client = Client::connect(leader.address, search_.timeout_ms + fetch_wait_ms, search_.security);
+    auto client = fetcher_.connect(leader, search_);
     if (!client) not_connected(client.error());
-    leader_epoch_ = view.epoch;
-    check_history(*client);
     warn_of_lost_metadata(leader);
     if (!options_.json && !options_.quiet)
       terminal::print("Cluster {}, leader {}: bring {} from offset {} to {}.\n", shown_cluster_id(*cluster_id_),
@@ -269,53 +245,15 @@ class Backup {
     std::fflush(stdout);
   }
 
-  [[noreturn]] void refuse_history() const {
-    refuse(
-        "{}: expected a leader that has the records up to offset {} of epoch {}, found different histories. The quorum "
-        "may have lost "
-        "metadata. Keep this backup, and use another directory for a new one",
-        directory_.string(), copy_.end.value, copy_.epoch.value);
-  }
-
-  // A quorum that began again from nothing uses the same epochs and offsets, so the last batch itself is compared.
-  void check_history(Client& client) {
-    if (leader_epoch_ < copy_.epoch)
-      unavailable(fmt::format(
-          "expected a leader in epoch {} or later, found epoch {}. It was replaced, or the quorum has lost metadata",
-          copy_.epoch.value, leader_epoch_.value));
-    if (!copy_.last_crc) return;
-    const Fetched fetched = fetch(client, Offset{copy_.end.value - 1}, copy_.epoch);
-    if (const auto id = offered_snapshot(fetched)) {
-      if (id->end.value < copy_.end.value - 1) refuse_history();
-      return;
-    }
-    const auto header = check_batch(fetched.records.value_or(Bytes{}));
-    if (!header) unavailable("the leader did not send the last batch of the backup");
-    if (header->crc != copy_.last_crc || log::end_of(*header) != copy_.end) refuse_history();
-  }
-
   void prepare_directory() {
     is_writing = true;
     files_.prepare(*cluster_id_);
     is_writing = false;
   }
 
-  Fetched fetch(Client& client, Offset offset, Epoch last_epoch) {
-    Arena arena;
-    auto request = metadata_fetch(leader_epoch_, offset, last_epoch, arena);
-    request.cluster_id = *cluster_id_;
-    request.max_wait_ms = fetch_wait_ms;
-    const auto answer = fetch_metadata(client, request, fetch_version);
-    if (!answer) unavailable(answer.error());
-    check_code(answer->error_code);
-    Fetched fetched = checked_partition(answer->partition);
-    if (fetched.diverging_epoch.end_offset != no_offset) refuse_history();
-    return fetched;
-  }
-
   // Returns whether the backup has grown.
   bool step(Client& client) {
-    const Fetched fetched = fetch(client, copy_.end, copy_.epoch);
+    const Fetched fetched = fetcher_.fetch(client, copy_.end, copy_.epoch);
     is_writing = true;
     const bool has_grown = store(client, fetched);
     is_writing = false;
@@ -336,8 +274,7 @@ class Backup {
   }
 
   bool store(Client& client, const Fetched& fetched) {
-    if (const auto id = offered_snapshot(fetched)) {
-      if (id->end <= copy_.end || id->epoch < copy_.epoch) refuse_history();
+    if (const auto id = fetcher_.newer_snapshot(fetched)) {
       const fs::path staged = begin_stage(directory_);
       download(client, *id, staged);
       check_successor(staged);
@@ -346,7 +283,6 @@ class Backup {
                             place_for_old_log(directory_).string());
       files_.use_stage();
     } else if (!append_committed(fetched)) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));  // Java's leaders send uncommitted batches at once
       return false;
     } else if (copy_.segments.back().size >= options_.segment_bytes) {
       trim(client);
@@ -356,23 +292,9 @@ class Backup {
   }
 
   bool append_committed(const Fetched& fetched) {
-    const Bytes bytes = fetched.records.value_or(Bytes{});
-    std::optional<BatchHeader> last;
-    std::size_t size = 0;
-    while (true) {
-      const Offset next = last ? log::end_of(*last) : copy_.end;
-      const Epoch epoch = last ? last->epoch : copy_.epoch;
-      const auto header = check_batch(bytes.subspan(size));
-      if (!header && header.error() == BatchError::truncated) break;
-      if (!header || header->base_offset != next || header->epoch < epoch || header->epoch > leader_epoch_)
-        unavailable(
-            fmt::format("expected an intact batch at offset {} from the leader, found other bytes", next.value));
-      if (header->last_offset() >= fetched.high_watermark) break;
-      size += header->size();
-      last = *header;
-    }
+    const auto [bytes, last] = fetcher_.committed_batches(fetched);
     if (!last) return false;
-    files_.append(bytes.first(size), *last, options_.segment_bytes);
+    files_.append(bytes, *last, options_.segment_bytes);
     HAYWARD_ASSERT(copy_.end <= fetched.high_watermark, "a backup has only committed records");
     return true;
   }
@@ -380,23 +302,7 @@ class Backup {
   void download(Client& client, core::SnapshotId id, const fs::path& folder) {
     const fs::path path = folder / "snapshot.part";
     File file(path, O_WRONLY | O_CREAT | O_TRUNC);
-    Arena arena;
-    auto request = snapshot_fetch(leader_epoch_, id.end, id.epoch, 0, arena);
-    request.cluster_id = *cluster_id_;
-    auto& wanted = request.topics[0].partitions[0];
-    for (std::int64_t size = 1; wanted.position < size;) {
-      const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
-      if (!answer) unavailable(answer.error());
-      check_code(answer->error_code);
-      const auto part = checked_partition(only_partition(answer->topics));
-      const Bytes bytes = part.unaligned_records.value_or(Bytes{});
-      if (bytes.empty() || part.position != wanted.position)
-        unavailable("the leader sent a wrong part of its snapshot");
-      file.write(bytes);
-      wanted.position += std::ssize(bytes);
-      size = part.size;
-      show_progress("fetching the bytes of", path, wanted.position, size);
-    }
+    fetcher_.download(client, id, path, [&](Bytes bytes) { file.write(bytes); });
     file.sync();
     check_snapshot_file(path);
     rename_durably(path, folder / log::snapshot_file_name(id));
@@ -404,28 +310,19 @@ class Backup {
 
   // Replaces old segments by the leader's newest snapshot, which a fetch at offset 0 names.
   void trim(Client& client) {
-    const auto id = offered_snapshot(fetch(client, Offset{0}, Epoch{0}));
+    const auto id = offered_snapshot(fetcher_.fetch(client, Offset{0}, Epoch{0}));
     if (!id || id->end <= copy_.snapshot_end() || id->end > copy_.end) return;
     download(client, *id, copy_.folder);
     files_.drop_before(*id);
-  }
-
-  Bytes read_leaders_file(Client& client, const std::string& file, std::int64_t position) const {
-    Arena arena;
-    const std::string topic = std::string(core::raft::history_file_prefix) + file;
-    auto request = snapshot_fetch(leader_epoch_, Offset{0}, Epoch{0}, position, arena);
-    request.topics[0].name = topic;
-    const auto answer = client.call<messages::FetchSnapshotResponse>(request, fetch_snapshot_version);
-    if (!answer) unavailable(answer.error());
-    check_code(answer->error_code);
-    return checked_partition(only_partition(answer->topics)).unaligned_records.value_or(Bytes{});
   }
 
   // The copy is complete without the older records, so a failure only makes its history shorter.
   void try_older_records(Client& client) {
     try {
       const auto peer = client.peer();
-      const auto read = [&](const std::string& file, std::int64_t at) { return read_leaders_file(client, file, at); };
+      const auto read = [&](const std::string& file, std::int64_t at) {
+        return fetcher_.read_history(client, file, at);
+      };
       if (peer && peer->implementation() == Implementation::hayward)
         download_older_files(copy_, options_.older_records, read);
       else add_older_records(client);
@@ -439,15 +336,15 @@ class Backup {
   // leader's own epoch gets them at any offset except the first. That offset needs the epoch of the oldest snapshot,
   // which is nearly always the epoch of the next record. Offset 0 is left out; it is a change of the leader.
   void add_older_records(Client& client) {
-    const Offset start = fetch(client, Offset{0}, Epoch{0}).log_start_offset;
+    const Offset start = fetcher_.fetch(client, Offset{0}, Epoch{0}).log_start_offset;
     const Offset until = copy_.first_offset();
     if (start < Offset{0} || start.value >= until.value - 1) return;
     const auto batches_at = [&](Offset offset, Epoch epoch) {
-      const Bytes bytes = fetch(client, offset, epoch).records.value_or(Bytes{});
+      const Bytes bytes = fetcher_.fetch(client, offset, epoch).records.value_or(Bytes{});
       if (!check_batch(bytes)) unavailable(fmt::format("the leader did not send offset {}", offset.value));
       return bytes;
     };
-    Bytes bytes = batches_at(Offset{start.value + 1}, leader_epoch_);
+    Bytes bytes = batches_at(Offset{start.value + 1}, fetcher_.leader_epoch());
     if (start > Offset{0}) {
       const core::SnapshotId oldest{start, check_batch(bytes)->epoch};
       download(client, oldest, copy_.folder);
@@ -457,7 +354,7 @@ class Backup {
     const fs::path path = copy_.folder / "older.part";
     File file(path, O_WRONLY | O_CREAT | O_TRUNC);
     std::int64_t size = 0;
-    for (Offset next = base;; bytes = batches_at(next, leader_epoch_)) {
+    for (Offset next = base;; bytes = batches_at(next, fetcher_.leader_epoch())) {
       std::size_t used = 0;
       while (const auto header = check_batch(bytes.subspan(used))) {
         if (header->base_offset != next || next >= until) break;
@@ -480,10 +377,10 @@ class Backup {
   BackupDirectory files_;
   const fs::path& directory_;
   const Copy& copy_;
-  std::optional<std::string> cluster_id_;  // it is known once a leader was found
+  LogFetcher fetcher_;
+  std::optional<std::string>& cluster_id_;  // it is known once a leader was found
   std::string last_alarm_;
   std::optional<BackupMetrics> metrics_;
-  Epoch leader_epoch_{0};
   Clock::time_point progress_at_;
   bool refused_ = false;  // TLS or the login has failed
   bool checked_ = false;  // the backup was read back once

@@ -55,17 +55,6 @@ std::int64_t visit_batches(const fs::path& path, bool may_be_torn, const BatchVi
   return position;
 }
 
-// Visits the batches that read_log() has seen, even if the log has grown since.
-void visit_segments(const Copy& copy, const BatchVisitor& visit) {
-  for (const Segment& segment : copy.segments) {
-    const auto visit_known = [&](const BatchHeader& header, Bytes bytes) {
-      if (header.base_offset < copy.end) visit(header, bytes);
-    };
-    const auto size = visit_batches(segment.path, true, visit_known, segment.until);
-    if (size < segment.size) refuse("{} has changed while it was read", segment.path.string());
-  }
-}
-
 std::optional<log::FlushMark> flush_mark_of(const fs::path& folder) {
   return log::decode_flush_mark(as_bytes(read_file(folder / log::flush_mark_name).value_or("")));
 }
@@ -357,6 +346,20 @@ Copy read_copy(const fs::path& path, AtBreak at_break) {
   return copy;
 }
 
+void visit_snapshot(const Copy& copy, const BatchVisitor& visit) {
+  if (copy.snapshot) visit_batches(copy.path_of(*copy.snapshot), false, visit);
+}
+
+void visit_segments(const Copy& copy, const BatchVisitor& visit) {
+  for (const Segment& segment : copy.segments) {
+    const auto visit_known = [&](const BatchHeader& header, Bytes bytes) {
+      if (header.base_offset < copy.end) visit(header, bytes);
+    };
+    const auto size = visit_batches(segment.path, true, visit_known, segment.until);
+    if (size < segment.size) refuse("{} has changed while it was read", segment.path.string());
+  }
+}
+
 Copy from_the_start(Copy copy) {
   if (copy.segments.empty()) return copy;
   const Offset start = copy.segments.front().base;
@@ -453,7 +456,8 @@ void Metadata::add(const fs::path& folder, Offset start, core::ReplaySource sour
       if (const auto* level = std::get_if<records::KRaftVersionRecord>(&*control)) kraft_version = level->kraft_version;
     } else if (offset != no_offset) {  // the log repeats the records of the bootstrap snapshot
       if (!image.in_transaction() && !begins_transaction(*record)) image.set_committed(offset);  // saves no old values
-      if (const auto done = image.replay(record->value.value_or(Bytes{}), offset, source); !done)
+      if (const auto done = image.replay(record->value.value_or(Bytes{}), offset, source, in_log ? elections : nullptr);
+          !done)
         refuse("{} cannot be replayed: {}", folder.string(), done.error().to_string());
       image.set_committed(image.stable_offset(offset));
       if (observe && in_log) observe(image, record->value.value_or(Bytes{}), offset, header.max_timestamp_ms);
@@ -473,7 +477,7 @@ Metadata::Metadata(const Copy& copy, const Observer& observe, const Preview& pre
   const auto replay = [&](const BatchHeader& header, Bytes bytes) {
     add(copy.folder, start, source, header, bytes, observe, preview);
   };
-  if (copy.snapshot) visit_batches(copy.path_of(*copy.snapshot), false, replay);
+  visit_snapshot(copy, replay);
   if (observe && copy.snapshot)
     observe(image, {}, Offset{start.value - 1}, check_snapshot_file(copy.path_of(*copy.snapshot)));
   source = core::ReplaySource::log;

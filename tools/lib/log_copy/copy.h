@@ -66,6 +66,9 @@ std::pair<Epoch, Offset> reach_of_damaged_log(const fs::path& folder);
 // If a leader has appended another history to a broker's log, the epoch falls. Such a break is normally damage.
 enum class AtBreak : std::uint8_t { refuse, end };
 Copy read_copy(const fs::path& path, AtBreak at_break = AtBreak::refuse);
+void visit_snapshot(const Copy& copy, const BatchVisitor& visit);
+// Visits the batches that read_log() has seen, even if the log has grown since.
+void visit_segments(const Copy& copy, const BatchVisitor& visit);
 // The same log, to be replayed from the earliest point that it still has.
 Copy from_the_start(Copy copy);
 
@@ -119,6 +122,7 @@ struct Metadata {
   core::Image image{true};
   std::vector<core::Voter> voters;  // empty: a static quorum
   std::int16_t kraft_version = 0;
+  core::ElectionCounts* elections = nullptr;  // if set, add() counts the elections in the log there
 };
 
 }  // namespace hayward::tools::recovery

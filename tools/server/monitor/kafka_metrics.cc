@@ -33,10 +33,6 @@ std::string camel_case(std::string_view feature) {
 
 void add_controller(const Status& status, MetricsText& text) {
   const core::Report& report = *status.report;
-  const auto fenced = std::ranges::count_if(report.brokers, &core::Report::Broker::fenced);
-  // Like Kafka, count a broker as shutting down until it registers again, even after its process has ended.
-  const auto stopping =
-      std::ranges::count_if(report.brokers, [](const auto& broker) { return broker.in_controlled_shutdown; });
   std::uint64_t leader_changes = 0;
   for (const std::uint64_t count : report.leader_change_counts) leader_changes += count;
   // Usually, compute the lag at the time of the report, because the age of the report (up to two seconds) is not a lag.
@@ -49,13 +45,6 @@ void add_controller(const Status& status, MetricsText& text) {
     text.gauge("kafka_controller_kafkacontroller_" + std::string(name), help, value);
   };
   gauge("activecontrollercount", "1 if this node is the active controller, else 0", int{report.is_active});
-  gauge("activebrokercount", "Registered brokers that are not fenced", std::ssize(report.brokers) - fenced);
-  gauge("fencedbrokercount", "Registered brokers that are fenced", fenced);
-  gauge("controlledshutdownbrokercount", "Brokers in a controlled shutdown", stopping);
-  gauge("globaltopiccount", "Topics", report.topic_count);
-  gauge("globalpartitioncount", "Partitions", report.partition_count);
-  gauge("offlinepartitionscount", "Partitions without a leader", report.offline_count);
-  gauge("preferredreplicaimbalancecount", "Partitions whose leader is not the first replica", report.imbalanced);
   gauge("metadataerrorcount", "Errors while applying metadata; Hayward ends at the first one", 0);
   gauge("ignoredstaticvoters", "1 if controller.quorum.voters is ignored, else 0", int{report.static_voters_ignored});
   gauge("lastappliedrecordoffset", "Offset of the last applied record", report.applied.value - 1);
@@ -68,17 +57,8 @@ void add_controller(const Status& status, MetricsText& text) {
   Distribution events;
   events.add(status.controller.event_work);
   gauge("eventqueueoperationsstartedcount", "Events that the controller has begun to handle", events.count());
-  // The JMX exporter rules in Bitnami's charts add "_value" to the names of the following three metrics.
+  // The JMX exporter rules in Bitnami's charts add "_value" to the names of three metrics.
   gauge("activecontrollercount_value", "Same as the metric without _value", int{report.is_active});
-  gauge("offlinepartitionscount_value", "Same as the metric without _value", report.offline_count);
-  gauge("preferredreplicaimbalancecount_value", "Same as the metric without _value", report.imbalanced);
-
-  text.family("kafka_controller_kafkacontroller_brokerregistrationstate", "gauge",
-              "10: the broker is fenced, 20: in a controlled shutdown, 30: active");
-  for (const auto& broker : report.brokers) {
-    const int state = broker.fenced ? 10 : broker.in_controlled_shutdown ? 20 : 30;
-    text.sample(state, label("broker", std::to_string(broker.id.value)));
-  }
   const auto elections = [&text](std::string_view name, std::string_view help, std::uint64_t value) {
     const std::string full = "kafka_controller_controllerstats_" + std::string(name);
     text.counter(full + "_total", help, value);
@@ -241,7 +221,34 @@ void add_metadata(const Status& status, MetricsText& text) {
 
 }  // namespace
 
+void add_kafka_cluster_metrics(const core::Report& report, MetricsText& text) {
+  const auto fenced = std::ranges::count_if(report.brokers, &core::Report::Broker::fenced);
+  // Like Kafka, count a broker as shutting down until it registers again, even after its process has ended.
+  const auto stopping =
+      std::ranges::count_if(report.brokers, [](const auto& broker) { return broker.in_controlled_shutdown; });
+  const auto gauge = [&text](std::string_view name, std::string_view help, auto value) {
+    text.gauge("kafka_controller_kafkacontroller_" + std::string(name), help, value);
+  };
+  gauge("activebrokercount", "Registered brokers that are not fenced", std::ssize(report.brokers) - fenced);
+  gauge("fencedbrokercount", "Registered brokers that are fenced", fenced);
+  gauge("controlledshutdownbrokercount", "Brokers in a controlled shutdown", stopping);
+  gauge("globaltopiccount", "Topics", report.topic_count);
+  gauge("globalpartitioncount", "Partitions", report.partition_count);
+  gauge("offlinepartitionscount", "Partitions without a leader", report.offline_count);
+  gauge("preferredreplicaimbalancecount", "Partitions whose leader is not the first replica", report.imbalanced);
+  gauge("offlinepartitionscount_value", "Same as the metric without _value", report.offline_count);
+  gauge("preferredreplicaimbalancecount_value", "Same as the metric without _value", report.imbalanced);
+
+  text.family("kafka_controller_kafkacontroller_brokerregistrationstate", "gauge",
+              "10: the broker is fenced, 20: in a controlled shutdown, 30: active");
+  for (const auto& broker : report.brokers) {
+    const int state = broker.fenced ? 10 : broker.in_controlled_shutdown ? 20 : 30;
+    text.sample(state, label("broker", std::to_string(broker.id.value)));
+  }
+}
+
 void add_kafka_metrics(const Status& status, MetricsText& text) {
+  add_kafka_cluster_metrics(*status.report, text);
   add_controller(status, text);
   add_heartbeat_ages(status, text);
   const History::Interval last = status.history.last(quantile_intervals);

@@ -6,6 +6,10 @@
 #include <string>
 #include <string_view>
 
+namespace hayward::core {
+struct Report;
+}
+
 namespace hayward::tools {
 
 inline constexpr const char* metrics_content_type = "text/plain; version=0.0.4; charset=utf-8";
@@ -50,5 +54,9 @@ struct Status;
 void add_kafka_metrics(const Status& status, MetricsText& text);
 // Adds Hayward's own metrics, and those of the process.
 void add_own_metrics(const Status& status, MetricsText& text);
+// The parts of those two that need no controller, so that `hayward watch` has them too.
+void add_kafka_cluster_metrics(const core::Report& report, MetricsText& text);
+void add_own_cluster_metrics(const core::Report& report, MetricsText& text);
+void add_process_metrics(const core::Report& report, MetricsText& text);
 
 }  // namespace hayward::tools

@@ -124,6 +124,15 @@ void add_quorum(const Status& status, MetricsText& text) {
              report.brokers_ahead);
   text.gauge("hayward_history_conflict", "1 if the log of a leader contradicts the log of this node",
              report.history_conflict.empty() ? 0 : 1);
+  text.gauge("hayward_open_write_age_seconds", "Age of the open write to the metadata log or to quorum-state; 0: none",
+             static_cast<double>(report.open_write_ms) / 1000);
+  text.gauge("hayward_report_age_seconds", "Age of these numbers; it grows while the controller does not answer",
+             static_cast<double>(status.now_ns - report.at.mono.ns) / 1e9);
+}
+
+}  // namespace
+
+void add_own_cluster_metrics(const core::Report& report, MetricsText& text) {
   text.gauge("hayward_missing_replicas", "Replicas that are not in sync", report.missing_replica_count);
   text.gauge("hayward_metadata_stale", "1 if no leader confirms this node's figures of brokers and partitions",
              is_stale(report) || !report.knows_metadata ? 1 : 0);
@@ -137,13 +146,6 @@ void add_quorum(const Status& status, MetricsText& text) {
              "Partitions that lack a replica, and whose minimum ISR only the brokers' files know; 1 is assumed",
              report.assumed_min_isr_count);
   text.gauge("hayward_reassigning_partitions", "Partitions whose replicas are being moved", report.moving_count);
-  text.gauge("hayward_open_write_age_seconds", "Age of the open write to the metadata log or to quorum-state; 0: none",
-             static_cast<double>(report.open_write_ms) / 1000);
-  text.gauge("hayward_report_age_seconds", "Age of these numbers; it grows while the controller does not answer",
-             static_cast<double>(status.now_ns - report.at.mono.ns) / 1e9);
-}
-
-void add_moves_and_rules(const core::Report& report, MetricsText& text) {
   text.family("hayward_draining_broker_replicas", "gauge", "Replicas that a broker with the mark hayward.drain has");
   for (const auto& broker : report.marked_brokers) {
     if (broker.draining) text.sample(broker.replica_count, label("broker", std::to_string(broker.id.value)));
@@ -171,7 +173,9 @@ void add_moves_and_rules(const core::Report& report, MetricsText& text) {
              count_faulty_rules(report));
 }
 
-void add_process(MetricsText& text) {
+void add_process_metrics(const core::Report& report, MetricsText& text) {
+  text.gauge("process_start_time_seconds", "When the process started, since 1970",
+             static_cast<double>(report.at.wall_ms - report.uptime_ms) / 1000);
   rusage usage{};
   ::getrusage(RUSAGE_SELF, &usage);
   const auto seconds = [](const timeval& t) {
@@ -202,8 +206,6 @@ void add_process(MetricsText& text) {
   text.gauge("process_max_fds", "Limit of open file descriptors", limit.rlim_cur);
 }
 
-}  // namespace
-
 void add_own_metrics(const Status& status, MetricsText& text) {
   const core::Report& report = *status.report;
   add_requests(status, text);
@@ -219,10 +221,8 @@ void add_own_metrics(const Status& status, MetricsText& text) {
   add_brokers(report, text);
   add_watch(report, text);
   add_quorum(status, text);
-  add_moves_and_rules(report, text);
-  text.gauge("process_start_time_seconds", "When the process started, since 1970",
-             static_cast<double>(report.at.wall_ms - report.uptime_ms) / 1000);
-  add_process(text);
+  add_own_cluster_metrics(report, text);
+  add_process_metrics(report, text);
 }
 
 }  // namespace hayward::tools

@@ -190,10 +190,9 @@ void add_status(Json& json, const core::Report& report, std::span<const Problem>
   add_rules(report, json);
 }
 
-std::string status_json(const Status& status) {
+void add_page(Json& json, const Status& status) {
   const core::Report& report = *status.report;
-  Json json;
-  add_status(json.begin_object(), report, problems_of(status), is_stale(report) || is_stuck(status));
+  add_status(json, report, problems_of(status), is_stale(report) || is_stuck(status));
   json.key("cluster_id").value(report.cluster_id).key("state").value(report.state);
   json.key("leader").value(report.leader_id.value).key("leader_address").value(leader_address(report));
   json.key("epoch").value(report.epoch.value).key("metadata_known").value(report.knows_metadata);
@@ -216,8 +215,13 @@ std::string status_json(const Status& status) {
         .value(event.kind)
         .end_object();
   }
-  json.end_array().end_object();
-  return json.text();
+  json.end_array();
+}
+
+std::string status_json(const Status& status) {
+  Json json;
+  add_page(json.begin_object(), status);
+  return json.end_object().take();
 }
 
 }  // namespace hayward::tools

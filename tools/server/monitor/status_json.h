@@ -15,7 +15,8 @@ namespace hayward::tools {
 void add_status(Json& json, const core::Report& report, std::span<const Problem> problems, bool stale);
 void add_problems(Json& json, std::string_view key, std::span<const Problem> problems);
 
-// The text of /status.json. Only the thread of the HTTP server may call this.
+// The keys and the text of /status.json. Only the thread of the HTTP server may call these.
+void add_page(Json& json, const Status& status);
 std::string status_json(const Status& status);
 
 }  // namespace hayward::tools

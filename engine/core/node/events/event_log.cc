@@ -273,4 +273,12 @@ std::vector<Line> EventLog::take(MonoTime now, std::size_t most) {
   return lines;
 }
 
+std::vector<Line> EventLog::take_committed(std::int64_t wall_ms) {
+  appended(wall_ms);
+  begin(epoch_);
+  for (Entry& entry : std::exchange(uncommitted_, {})) ready_.push_back(std::move(entry));
+  for (const Count& count : std::exchange(uncommitted_counts_, {})) add_to_summary(count);
+  return due() <= now_ ? take(now_, SIZE_MAX) : std::vector<Line>();
+}
+
 }  // namespace hayward::core::events

@@ -116,6 +116,8 @@ class EventLog {
   MonoTime due() const { return ready_.empty() ? next_summary_ : MonoTime{0}; }
   // Returns at most `most` events. After the last one come the summaries of the periods that have ended at `now`.
   std::vector<Line> take(MonoTime now, std::size_t most);
+  // For a batch that was committed before its replay: ends the change, and returns all lines that are due.
+  std::vector<Line> take_committed(std::int64_t wall_ms);
 
   // The state of event_notes.cc.
   Caller caller;                           // of the present change

@@ -42,8 +42,8 @@ constexpr const char* why_marks_get_lost =
     ", because AlterConfigs deletes all cluster-wide configs that it does not name";
 constexpr const char* why_marks_end = ", because the broker is unregistered, and a new one may get its id";
 
-void add_mark_event(NodeState& node, Kind kind, Offset offset, const Caller& by, std::string text) {
-  node.events.add(kind, offset, by, [&]() -> Text { return [own = std::move(text)](std::size_t) { return own; }; });
+void add_mark_event(const Scene& scene, Kind kind, Offset offset, const Caller& by, std::string text) {
+  scene.events.add(kind, offset, by, [&]() -> Text { return [own = std::move(text)](std::size_t) { return own; }; });
 }
 
 // Returns who has asked for the unregistration of `broker`, if that is the cause of the present change. The last of
@@ -55,27 +55,27 @@ const Caller* unregistering_caller(const EventLog& log, NodeId broker) {
 }
 
 // An unregistration changes only one config of the broker itself, which is the cordon.
-void note_removed_cordon(NodeState& node, const records::ConfigRecord& record, Offset offset) {
+void note_removed_cordon(const Scene& scene, const records::ConfigRecord& record, Offset offset) {
   const auto id = parse_number<std::int32_t>(record.resource_name);
-  const Caller* by = id ? unregistering_caller(node.events, NodeId{*id}) : nullptr;
+  const Caller* by = id ? unregistering_caller(scene.events, NodeId{*id}) : nullptr;
   if (by == nullptr) return;
-  add_mark_event(node, Kind::mark, offset, *by,
+  add_mark_event(scene, Kind::mark, offset, *by,
                  "the cordon of the drain of broker " + std::to_string(*id) + " was removed" + why_marks_end);
 }
 
 // For a ConfigRecord. Adds an event if the record sets or removes a mark.
-void note_changed_mark(NodeState& node, const records::Frame& frame, Offset offset) {
+void note_changed_mark(const Scene& scene, const records::Frame& frame, Offset offset) {
   // All versions begin with the type, so the many configs of topics are not decoded.
   if (Reader(frame.body).read_i8() != static_cast<std::int8_t>(ConfigResourceType::broker)) return;
   Arena arena;
   const auto record = decoded<records::ConfigRecord>(frame, arena);
-  if (!record.resource_name.empty()) return note_removed_cordon(node, record, offset);
-  const bool existed = node.image.configs().value(ConfigResourceType::broker, "", record.name) != nullptr;
+  if (!record.resource_name.empty()) return note_removed_cordon(scene, record, offset);
+  const bool existed = scene.image.configs().value(ConfigResourceType::broker, "", record.name) != nullptr;
   if (existed == record.value.has_value()) return;
-  const Caller& by = node.events.caller;
+  const Caller& by = scene.events.caller;
   const bool is_lost = existed && by.api_key == static_cast<std::int16_t>(messages::ApiKey::alter_configs);
   const auto add = [&](std::string text) {
-    add_mark_event(node, is_lost ? Kind::lost_mark : Kind::mark, offset, by, std::move(text));
+    add_mark_event(scene, is_lost ? Kind::lost_mark : Kind::mark, offset, by, std::move(text));
   };
   const std::string mark = "the mark " + std::string(record.name);
   if (is_lost && record.name == moving_mark)
@@ -88,8 +88,8 @@ void note_changed_mark(NodeState& node, const records::Frame& frame, Offset offs
       add("broker " + id + " lost " + mark + why_marks_get_lost + ": to set it again, run `hayward replicas " +
           words.command + " " + id + "`");
     } else if (existed) {
-      const Caller* unregisters = unregistering_caller(node.events, *broker);
-      add_mark_event(node, Kind::mark, offset, unregisters != nullptr ? *unregisters : by,
+      const Caller* unregisters = unregistering_caller(scene.events, *broker);
+      add_mark_event(scene, Kind::mark, offset, unregisters != nullptr ? *unregisters : by,
                      mark + " of broker " + id + " was removed" + (unregisters != nullptr ? why_marks_end : ""));
     } else {
       add("broker " + id + " got " + mark + ", so it " + words.effect);
@@ -98,23 +98,23 @@ void note_changed_mark(NodeState& node, const records::Frame& frame, Offset offs
 }
 
 // For a RegisterBrokerRecord. A mark belongs to an id, so it may have been meant for an earlier broker with this id.
-void note_inherited_marks(NodeState& node, const records::Frame& frame, Offset offset) {
+void note_inherited_marks(const Scene& scene, const records::Frame& frame, Offset offset) {
   const NodeId broker{Reader(frame.body).read_i32()};  // all versions begin with the id
   for (const MarkWords& words : mark_words) {
-    if (!MarkedBrokers(node.image.configs(), words.mark).has(broker)) continue;
+    if (!MarkedBrokers(scene.image.configs(), words.mark).has(broker)) continue;
     const std::string id = std::to_string(broker.value);
-    add_mark_event(node, Kind::inherited_mark, offset, {},
+    add_mark_event(scene, Kind::inherited_mark, offset, {},
                    "broker " + id + " registered with the mark " + mark_name(words.mark, broker) + ", so it " +
                        words.effect + ": if that is not wanted, run `hayward replicas restore " + id + "`");
   }
 }
 
 // For an UnregisterBrokerRecord. Adds an event for each mark that the records before it have not removed.
-void note_kept_marks(NodeState& node, NodeId broker, Offset offset, const Caller& by) {
+void note_kept_marks(const Scene& scene, NodeId broker, Offset offset, const Caller& by) {
   for (const MarkWords& words : mark_words) {
-    if (!MarkedBrokers(node.image.configs(), words.mark).has(broker)) continue;
+    if (!MarkedBrokers(scene.image.configs(), words.mark).has(broker)) continue;
     const std::string id = std::to_string(broker.value);
-    add_mark_event(node, Kind::mark, offset, by,
+    add_mark_event(scene, Kind::mark, offset, by,
                    "broker " + id + " keeps the mark " + mark_name(words.mark, broker) +
                        ", because it was unregistered while it was active and had replicas: to remove the mark, run "
                        "`hayward replicas restore " +
@@ -178,21 +178,24 @@ std::string old_value(const Image& image, const records::Frame& frame) {
 
 // --- the event of each record
 
-bool is_caused_by(const NodeState& node, messages::ApiKey key) {
-  return node.events.caller.api_key == static_cast<std::int16_t>(key);
+bool is_caused_by(const Scene& scene, messages::ApiKey key) {
+  return scene.events.caller.api_key == static_cast<std::int16_t>(key);
 }
 
-void note_broker_state(NodeState& node, const records::Frame& frame, Offset offset) {
+void note_broker_state(const Scene& scene, const records::Frame& frame, Offset offset) {
   Arena arena;
   const auto change = decoded<records::BrokerRegistrationChangeRecord>(frame, arena);
-  const BrokerRegistration* broker = node.image.cluster().broker(change.broker_id);
+  const BrokerRegistration* broker = scene.image.cluster().broker(change.broker_id);
   if (broker == nullptr) return;
   const auto add = [&](Kind kind, const char* what) {
-    node.events.add(kind, offset, {}, [&] { return broker_text(*broker, what); });
+    scene.events.add(kind, offset, {}, [&] { return broker_text(*broker, what); });
   };
-  if (change.fenced > 0 && !broker->fenced) {
+  if (change.fenced > 0 && !broker->fenced && scene.lives == nullptr) {
+    if (broker->in_controlled_shutdown) add(Kind::shutdown, "was fenced during its controlled shutdown");
+    else add(Kind::fenced, "was fenced");
+  } else if (change.fenced > 0 && !broker->fenced) {
     // The record can come many slices after its cause, but the lease still shows this cause.
-    const BrokerLife& life = node.brokers.lives.of({broker->id, broker->epoch});
+    const BrokerLife& life = scene.lives->of({broker->id, broker->epoch});
     if (life.is_fenced_early())
       add(Kind::fenced, life.crash->kind == CrashEvidence::Kind::silent
                             ? "was fenced: its machine does not answer"
@@ -206,50 +209,51 @@ void note_broker_state(NodeState& node, const records::Frame& frame, Offset offs
   const bool had_cordon = broker->cordoned_log_dirs && !broker->cordoned_log_dirs->empty();
   const bool changes_cordon = !change.cordoned_log_dirs.is_null() && (had_cordon || !change.cordoned_log_dirs.empty());
   if (changes_cordon || !change.log_dirs.empty()) {
-    node.events.add(changes_cordon ? Kind::cordon : Kind::failed_directory, offset, {},
-                    [&] { return record_text(node.image, frame); });
+    scene.events.add(changes_cordon ? Kind::cordon : Kind::failed_directory, offset, {},
+                     [&] { return record_text(scene.image, frame); });
   }
 }
 
-void note_unregistration(NodeState& node, const records::Frame& frame, Offset offset) {
+void note_unregistration(const Scene& scene, const records::Frame& frame, Offset offset) {
   Arena arena;
-  EventLog& log = node.events;
+  EventLog& log = scene.events;
   const NodeId broker = decoded<records::UnregisterBrokerRecord>(frame, arena).broker_id;
   const auto asked = log.unregistering.extract(broker);
   const Caller& by = asked && log.caller.api_key < 0 ? asked.mapped() : log.caller;
-  log.add(Kind::unregistered, offset, by, [&] { return record_text(node.image, frame); });
-  note_kept_marks(node, broker, offset, by);
+  log.add(Kind::unregistered, offset, by, [&] { return record_text(scene.image, frame); });
+  note_kept_marks(scene, broker, offset, by);
 }
 
-void note_new_partition(NodeState& node, const records::Frame& frame, Offset offset) {
-  EventLog& log = node.events;
-  if (is_caused_by(node, messages::ApiKey::create_partitions)) {
+void note_new_partition(const Scene& scene, const records::Frame& frame, Offset offset) {
+  EventLog& log = scene.events;
+  if (scene.lives == nullptr || is_caused_by(scene, messages::ApiKey::create_partitions)) {
     Reader reader(frame.body);
     reader.read_i32();  // all versions begin with the index and the topic
     const TopicId topic{reader.read_uuid()};
-    if (std::exchange(log.growing, topic) != topic)
+    const Topic* grown = std::exchange(log.growing, topic) != topic ? scene.image.topics().find(topic) : nullptr;
+    if (grown != nullptr && !grown->slots.empty())
       log.add(
-          Kind::topic_grown, offset, log.caller, [&] { return record_text(node.image, frame); },
-          [&] { return old_value(node.image, frame); });
+          Kind::topic_grown, offset, log.caller, [&] { return record_text(scene.image, frame); },
+          [&] { return old_value(scene.image, frame); });
   }
   log.count_partition();
 }
 
 // The switch has no default, so that a new type of record does not compile without a decision about its event.
-void note_record(NodeState& node, const records::Frame& frame, Offset offset) {
+void note_record(const Scene& scene, const records::Frame& frame, Offset offset) {
   const auto add = [&](Kind kind) {
-    node.events.add(
-        kind, offset, node.events.caller, [&] { return record_text(node.image, frame); },
-        [&] { return old_value(node.image, frame); });
+    scene.events.add(
+        kind, offset, scene.events.caller, [&] { return record_text(scene.image, frame); },
+        [&] { return old_value(scene.image, frame); });
   };
   using Type = records::RecordType;
   switch (frame.type) {
     case Type::register_broker: return add(Kind::registered);
-    case Type::unregister_broker: return note_unregistration(node, frame, offset);
-    case Type::broker_registration_change: return note_broker_state(node, frame, offset);
+    case Type::unregister_broker: return note_unregistration(scene, frame, offset);
+    case Type::broker_registration_change: return note_broker_state(scene, frame, offset);
     case Type::topic: return add(Kind::topic_created);
     case Type::remove_topic: return add(Kind::topic_deleted);
-    case Type::partition: return note_new_partition(node, frame, offset);
+    case Type::partition: return note_new_partition(scene, frame, offset);
     case Type::config: return add(Kind::config);
     case Type::client_quota: return add(Kind::quota);
     case Type::access_control_entry:
@@ -285,35 +289,39 @@ void begin_change(NodeState& node, const RequestContext* request, const Time& no
   else log.caller.api_key = -1;
 }
 
-RecordWatch::RecordWatch(NodeState& node, Bytes record, Offset offset, const ElectionCounts& elections)
-    : node_(node),
+Scene scene_of(NodeState& node) {
+  return {node.events, node.image, node.topic_rules, node.config.static_configs, &node.brokers.lives};
+}
+
+RecordWatch::RecordWatch(const Scene& scene, Bytes record, Offset offset, const ElectionCounts& elections)
+    : scene_(scene),
       record_(record),
       offset_(offset),
       unclean_(elections.unclean),
-      min_isr_(node.image.topics().min_isr().counts()) {
+      min_isr_(scene.image.topics().min_isr().counts()) {
   const auto frame = records::parse_frame(record);
   if (!frame) return;
   changes_partition_ = frame->type == records::RecordType::partition_change;
   if (changes_partition_) {
-    offline_ = node.image.topics().leaderless().size();
-    reassigning_ = node.image.topics().reassigning().size();
-  } else if (std::exchange(node.events.last_seen, offset) != offset) {
-    note_record(node, *frame, offset);
-    if (frame->type == records::RecordType::config) note_lost_rule(node, *frame, offset);
-    if (frame->type == records::RecordType::config) note_changed_mark(node, *frame, offset);
-    if (frame->type == records::RecordType::register_broker) note_inherited_marks(node, *frame, offset);
+    offline_ = scene.image.topics().leaderless().size();
+    reassigning_ = scene.image.topics().reassigning().size();
+  } else if (std::exchange(scene.events.last_seen, offset) != offset) {
+    note_record(scene, *frame, offset);
+    if (frame->type == records::RecordType::config) note_lost_rule(scene, *frame, offset);
+    if (frame->type == records::RecordType::config) note_changed_mark(scene, *frame, offset);
+    if (frame->type == records::RecordType::register_broker) note_inherited_marks(scene, *frame, offset);
   }
 }
 
 // A partition that goes offline or is deleted also leaves the counts, but it has not recovered.
 void RecordWatch::note_min_isr() const {
-  const Topics& topics = node_.image.topics();
+  const Topics& topics = scene_.image.topics();
   const MinIsrCounts& now = topics.min_isr().counts();
   const std::int64_t more_below = now.below - min_isr_.below;
   if (more_below == 0 && now.at <= min_isr_.at) return;
   const auto add = [&](Kind kind) {
-    node_.events.add(kind, offset_, node_.events.caller,
-                     [&] { return min_isr_text(node_.image, *records::parse_frame(record_), more_below); });
+    scene_.events.add(kind, offset_, scene_.events.caller,
+                      [&] { return min_isr_text(scene_.image, *records::parse_frame(record_), more_below); });
   };
   if (more_below > 0) return add(Kind::below_min_isr);
   if (!changes_partition_) {
@@ -327,18 +335,18 @@ void RecordWatch::note_min_isr() const {
 void RecordWatch::replayed(const ElectionCounts& elections) const {
   if (!changes_partition_) return note_min_isr();
   const auto add = [&](Kind kind) {
-    node_.events.add(kind, offset_, node_.events.caller,
-                     [&] { return partition_text(kind, node_.image, *records::parse_frame(record_)); });
+    scene_.events.add(kind, offset_, scene_.events.caller,
+                      [&] { return partition_text(kind, scene_.image, *records::parse_frame(record_)); });
   };
-  const Topics& topics = node_.image.topics();
+  const Topics& topics = scene_.image.topics();
   // One AlterPartition can add a replica to the ISR, end a reassignment, and make this replica the leader.
-  const bool unclean = elections.unclean > unclean_ && !is_caused_by(node_, messages::ApiKey::alter_partition);
+  const bool unclean = elections.unclean > unclean_ && !is_caused_by(scene_, messages::ApiKey::alter_partition);
   if (topics.leaderless().size() > offline_) add(Kind::offline);
   else if (unclean) add(Kind::unclean);
   else if (topics.leaderless().size() < offline_) add(Kind::online);
-  else if (is_caused_by(node_, messages::ApiKey::elect_leaders)) add(Kind::elected);
+  else if (is_caused_by(scene_, messages::ApiKey::elect_leaders)) add(Kind::elected);
   if (topics.reassigning().size() != reassigning_ ||
-      is_caused_by(node_, messages::ApiKey::alter_partition_reassignments))
+      is_caused_by(scene_, messages::ApiKey::alter_partition_reassignments))
     add(Kind::reassignment);
   note_min_isr();
 }

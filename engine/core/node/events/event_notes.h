@@ -11,17 +11,27 @@ namespace hayward::core::events {
 // Call this before the first record of a change is replayed. `request` is null if the controller acts by itself.
 void begin_change(NodeState& node, const RequestContext* request, const Time& now);
 
+// What the events of a record depend on. `hayward watch` has no node, and finds them in the records of others.
+struct Scene {
+  EventLog& events;
+  const Image& image;
+  TopicRules& topic_rules;
+  const FileSettings& file;
+  const BrokerLives* lives;  // null: another controller has written the record, so its cause is not known
+};
+Scene scene_of(NodeState& node);
+
 // Surrounds the replay of one record. Before it, the image still has the names of the things that it removes. After
 // it, the image's counters show what it did to a partition, so ordinary changes of partitions are never decoded here.
 class RecordWatch {
  public:
-  RecordWatch(NodeState& node, Bytes record, Offset offset, const ElectionCounts& elections);
+  RecordWatch(const Scene& scene, Bytes record, Offset offset, const ElectionCounts& elections);
   void replayed(const ElectionCounts& elections) const;
 
  private:
   void note_min_isr() const;
 
-  NodeState& node_;
+  Scene scene_;
   Bytes record_;
   Offset offset_;
   bool changes_partition_ = false;

@@ -5,7 +5,6 @@
 
 #include "engine/base/counted.h"
 #include "engine/base/text.h"
-#include "engine/core/node/events/event_notes.h"
 #include "engine/core/node/events/event_text.h"
 #include "schemas/records/config_record.h"
 
@@ -15,10 +14,10 @@ namespace {
 constexpr std::size_t refusal_lines_per_request = 10;
 
 // Returns what holds after `record`, for the end of a sentence.
-std::string rule_after(const NodeState& node, const records::ConfigRecord& record) {
+std::string rule_after(const Scene& scene, const records::ConfigRecord& record) {
   if (record.value) return "it was set to " + quote(trim(*record.value));
-  const auto in_file = node.config.static_configs.find(std::string(record.name));
-  if (in_file == node.config.static_configs.end()) return "it was deleted, and the setting is off";
+  const auto in_file = scene.file.find(std::string(record.name));
+  if (in_file == scene.file.end()) return "it was deleted, and the setting is off";
   return "it was deleted, and the file has " + quote(in_file->second);
 }
 
@@ -44,17 +43,17 @@ void RuleRefusals::finish() {
   });
 }
 
-void note_lost_rule(NodeState& node, const records::Frame& frame, Offset offset) {
+void note_lost_rule(const Scene& scene, const records::Frame& frame, Offset offset) {
   if (static_cast<ConfigResourceType>(Reader(frame.body).read_i8()) != ConfigResourceType::broker) return;
   Arena arena;
   const auto record = decoded<records::ConfigRecord>(frame, arena);
   if (!record.resource_name.empty() || !is_topic_rule(record.name)) return;
-  if (!record.value && node.image.configs().value(ConfigResourceType::broker, "", record.name) == nullptr) return;
-  const TopicRule* before = node.topic_rules.in_force(record.name, node.config.static_configs, node.image.configs());
+  if (!record.value && scene.image.configs().value(ConfigResourceType::broker, "", record.name) == nullptr) return;
+  const TopicRule* before = scene.topic_rules.in_force(record.name, scene.file, scene.image.configs());
   if (before == nullptr || (record.value && trim(*record.value) == before->value)) return;
-  node.events.add(Kind::rule_change, offset, node.events.caller, [&]() -> Text {
+  scene.events.add(Kind::rule_change, offset, scene.events.caller, [&]() -> Text {
     return [text = std::string(record.name) + " was " + quote(before->value) + " until " +
-                   rule_after(node, record)](std::size_t) { return text; };
+                   rule_after(scene, record)](std::size_t) { return text; };
   });
 }
 

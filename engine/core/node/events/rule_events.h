@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "engine/core/control/topics/rule_checks.h"
-#include "engine/core/node/node_state.h"
+#include "engine/core/node/events/event_notes.h"
 #include "schemas/records/frame.h"
 
 namespace hayward::core::events {
@@ -30,6 +30,6 @@ class RuleRefusals {
 
 // Call this before a ConfigRecord is replayed. The old AlterConfigs removes all configs that it does not name, so a
 // client can lose a protection without knowing it.
-void note_lost_rule(NodeState& node, const records::Frame& frame, Offset offset);
+void note_lost_rule(const Scene& scene, const records::Frame& frame, Offset offset);
 
 }  // namespace hayward::core::events

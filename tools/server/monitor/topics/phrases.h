@@ -12,11 +12,15 @@
 
 namespace hayward::tools {
 
-// Returns a number with its noun, for example "1,800 partitions".
-inline std::string readable_count(std::size_t count, std::string_view word) {
+inline std::string readable_number(std::size_t count) {
   std::string text = std::to_string(count);
   for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
-  return text.append(" ").append(word).append(count == 1 ? "" : "s");
+  return text;
+}
+
+// Returns a number with its noun, for example "1,800 partitions".
+inline std::string readable_count(std::size_t count, std::string_view word) {
+  return readable_number(count).append(" ").append(word).append(count == 1 ? "" : "s");
 }
 
 // Returns "a, b and c", or "a, b, c and 7 others" if `names` are only the first of `total`.
