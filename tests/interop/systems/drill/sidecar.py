@@ -60,10 +60,12 @@ class Sidecar:
 
     def wait_until_used(self):
         """A broker has one connection for fetches, and one for heartbeats. These look like its other ones, so the time of one
-        heartbeat must pass too."""
+        heartbeat must pass too. Only Hayward's voters connect to a broker."""
+        is_watched = any(node.release for node in self.site.voters)
+
         def is_used():
             outbound = [line for line in self.sockets(f"dport = :{CONTROLLER_PORT}", "--processes") if "haproxy" in line]
             voters = " or ".join(f"dst {host}" for host in self.outbound.values())
-            return len(outbound) >= 2 and self.sockets(f"sport = :{INBOUND_PORT} and ( {voters} )")
+            return len(outbound) >= 2 and (not is_watched or self.sockets(f"sport = :{INBOUND_PORT} and ( {voters} )"))
         time.sleep(HEARTBEAT_S)
         wait_until(lambda: f"{self.node.name} uses its proxy: {self.sockets('', '--processes')}", is_used, RECOVERY_S, 0.2)
