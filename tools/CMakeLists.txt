@@ -63,12 +63,13 @@ hayward_command(hayward_replicas RUNS_RARELY DIRS commands/replicas commands/rep
 hayward_command(hayward_kafka_admin RUNS_RARELY DIRS commands/replicas/kafka
                 LINKS hayward_planner hayward_client hayward_events hayward_broker_messages)
 hayward_command(hayward_status RUNS_RARELY DIRS commands/status LINKS hayward_log_copy)
+hayward_command(hayward_watch DIRS commands/watch LINKS hayward_log_copy hayward_driver hayward_ring hayward_process)
 
 add_executable(hayward main.cc ${commands})
 hayward_group_sources(hayward ${commands})
 target_link_libraries(hayward PRIVATE
   hayward_server hayward_client hayward_quorum hayward_format hayward_load hayward_inspect hayward_recovery fmt::fmt CLI11::CLI11
-  hayward_process hayward_explain hayward_check hayward_launcher hayward_status hayward_replicas hayward_kafka_admin
+  hayward_process hayward_explain hayward_check hayward_launcher hayward_status hayward_watch hayward_replicas hayward_kafka_admin
   $<$<TARGET_EXISTS:mimalloc>:mimalloc>)
 # The archive, the image and the Debian package use Debian's C++ library, which is too old for a compiler from elsewhere.
 # Debian's own libraries load theirs, so the program keeps the symbols of its copy to itself.

@@ -56,6 +56,7 @@ int run_hayward(const std::vector<std::string>& given) {
   app.set_version_flag("--version", HAYWARD_VERSION);
   app.require_subcommand(1);
   add_status(app);
+  add_watch(app);
   add_quorum(app);
   add_explain(app);
   add_history(app);

@@ -11,7 +11,7 @@ from typing import Iterator
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
-from tests.harness import processes, scrape  # noqa: E402
+from tests.harness import processes, scrape, watching  # noqa: E402
 from tools import settings_reference  # noqa: E402
 
 FOLDER = ROOT / "docs/reference"
@@ -47,6 +47,15 @@ def metrics_of_backup(directory: str, controller: str) -> str:
             backup.kill()
 
 
+def own_metrics_of_watch(folder: pathlib.Path, controller: str) -> list[str]:
+    watch = watching.Watch(folder, "--controller", controller)
+    try:
+        heading, line, *rows = metrics_table(watch.begin().get("metrics"))
+        return [heading, line, *(row for row in rows if "`hayward_watch_" in row)]
+    finally:
+        watch.kill()
+
+
 def metrics_page() -> str:
     with tempfile.TemporaryDirectory() as folder:
         port = processes.free_port()
@@ -58,6 +67,7 @@ def metrics_page() -> str:
                                  and scrape.metrics(port).get("kafka_controller_kafkacontroller_activecontrollercount"), 90)
             text = scrape.get(port, "/metrics", 60)[1]
             of_backup = metrics_of_backup(f"{folder}/backup", controller.bootstrap)
+            of_watch = own_metrics_of_watch(pathlib.Path(folder), controller.bootstrap)
         finally:
             controller.kill()
     return "\n".join(["# Metrics", "", f"{NOTE} It lists what `/metrics` of an active controller has.",
@@ -67,7 +77,9 @@ def metrics_page() -> str:
                       "", "A [mark](moving-replicas.md#marks-of-brokers) is a cluster-wide config",
                       "that `hayward replicas` sets, for example to drain a broker.", "",
                       *metrics_table(text), "", "## Backup", "", "`hayward backup --follow --http-listener HOST:PORT` serves these.", "",
-                      *metrics_table(of_backup)]) + "\n"
+                      *metrics_table(of_backup), "", "## Watch", "",
+                      "[`hayward watch`](watch.md) serves these, and the controller's counts of brokers, partitions and moves.", "",
+                      *of_watch]) + "\n"
 
 
 PAGES = {"settings.md": settings_page, "metrics.md": metrics_page}

@@ -1,4 +1,4 @@
-"""The blocks of commands in docs/operating/migrate.md and running.md, by the names of their steps."""
+"""The blocks of commands in the guides to the switch, by the names of their steps."""
 import os
 import re
 import subprocess
@@ -6,7 +6,7 @@ import subprocess
 from tests.harness.processes import CLUSTER_ID, HAYWARD, ROOT, wait_until
 
 STEP = re.compile(r"<!-- step: ([\w-]+) -->\s*```sh\n(.*?)```", re.S)
-PAGES = ("migrate.md", "running.md")
+PAGES = ("before-you-switch.md", "migrate.md", "running.md")
 STEPS = {name: block for page in PAGES for name, block in STEP.findall((ROOT / "docs/operating" / page).read_text())}
 
 

@@ -27,6 +27,7 @@ void add_quorum(CLI::App& app);
 void add_refill(CLI::App& quorum);
 void add_replicas(CLI::App& app);
 void add_status(CLI::App& app);
+void add_watch(CLI::App& app);
 void add_info(CLI::App& app);
 void add_container(CLI::App& app);
 void add_random_uuid(CLI::App& app);

@@ -71,7 +71,7 @@ def test_the_help_of_all_commands_has_the_same_flags_for_the_address():
     del connecting["hayward recover"]  # takes the addresses from the copies of the log
     del connecting["hayward quorum refill"]  # takes them from the node's settings
     connecting = {name: text for name, text in connecting.items() if not name.startswith("hayward replicas")}  # a client of the brokers
-    assert set(connecting) == {f"hayward {command}" for command in COMMANDS}
+    assert set(connecting) == {f"hayward {command}" for command in (*COMMANDS, "watch")}  # which never ends by itself
     assert [name for name, text in connecting.items() if shared not in text or "\n  --timeout-ms " not in text] == []
 
 

@@ -9,6 +9,7 @@ import collections
 import contextlib
 import dataclasses
 import itertools
+import json
 import time
 
 import pytest
@@ -16,6 +17,7 @@ import pytest
 from tests.harness import applications, kafka_jars, last_release
 from tests.harness.machine import HAS_DISKS, Machine
 from tests.harness.processes import LONG
+from tests.harness.watching import Watch
 from tests.interop.systems.drill import audit, known_faults
 from tests.interop.systems.drill.administrator import Administrator
 from tests.interop.systems.drill.events import Events
@@ -41,6 +43,9 @@ class Drill:
         self.plan, self.site = plan, Site(plan, folder, cleanup)
         self.site.revive()
         self.site.wait_whole()
+        self.watch = Watch(folder, "--controller", self.site.controllers, "--command-config", self.site.client_file, "--json")
+        cleanup.callback(self.watch.kill)
+        self.watch.begin()
         self.administrator = Administrator(self.site, cleanup)
         self.traffic = Traffic(self.site, self.administrator, cleanup)
         self.seen, self.unexplained, self.counts = set(), [], collections.Counter()
@@ -96,6 +101,14 @@ class Drill:
         if stalls:
             self.expect_progress()
 
+    def judge_decisions(self):
+        """`hayward watch` has followed the log through all faults. The harm of a difference may not show in this run."""
+        code, text = self.watch.end()
+        report = json.loads(text)
+        print(*report["summary"], *report["decisions"]["reasons"], sep="\n")
+        self.counts.update({f"partitions_{verdict}": report["decisions"][verdict] for verdict in ("equal", "deliberate", "not_judged")})
+        self.unexplained += [f"hayward watch has ended with {code}: {text[-3000:]}"] if code != 0 else []
+
     def skipped_markers(self, event, log_sizes):
         return audit.skipped_markers(log_sizes) if known_faults.can_skip_markers(self.plan.kafka, event) else frozenset()
 
@@ -133,6 +146,7 @@ def test_applications_lose_nothing_and_go_on(machine, tmp_path, tell, seed):
         drill = Drill(plan, tmp_path, cleanup)
         for number, name in enumerate(itertools.islice(plan.events(), ROUNDS), 1):
             drill.play(number, name)
+        drill.judge_decisions()
     history = drill.traffic.history
     tell(seed=seed, **drill.counts, acknowledged_records=len(history.acknowledged), failed_records=len(history.failed),
          aborted_transactions=history.aborts, new_topics=len(drill.administrator.new_topics),

@@ -29,7 +29,8 @@ std::string_view how_secured(const config::ServerConfig& config) {
 std::string why_hidden(std::string_view reason) {
   return fmt::format(
       "The names of topics and the values of their rules are hidden, because {}. With your own rights, "
-      "`hayward status` and `hayward explain TOPIC` show them. To show them to everyone who can reach this port, set "
+      "`hayward watch` serves this page with them, and `hayward status` and `hayward explain TOPIC` show them too. To "
+      "show them to everyone who can reach this port, set "
       "hayward.http.topics=all and restart the controller.",
       reason);
 }

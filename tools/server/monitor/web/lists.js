@@ -71,7 +71,7 @@ function brokersView() {
     [heading('offline', 'offline'), 'number spare', b => topicsOf(b, b.offline, 'bad', 'offline')]];
   if (shown === 'unwatched') {
     columns.splice(3, Infinity, ['crash detection', 'name', b => unwatched.get(b.id)]);
-  } else if (status.leader === status.node) {
+  } else if (status.leader === status.node && !status.watch) {
     columns.push([heading('heartbeat', 'last heartbeat'), 'number spare', b => b.lease_age_ms >= 0 && duration(b.lease_age_ms) + ' ago']);
   }
   function content() {
@@ -155,7 +155,8 @@ function topicView() {
 function newestEvents() { return status.events.filter(e => e.kind !== 'note').reverse(); }
 function eventNotes() {
   const notes = status.events.filter(e => e.kind === 'note').map(e => e.text);
-  if (status.leader >= 0 && status.leader !== status.node) notes.unshift(`The leader, node ${status.leader}, has the events of brokers, topics and users.`);
+  if (status.watch) notes.unshift('These events come from the metadata log, which does not say who asked for a change.');
+  else if (status.leader >= 0 && status.leader !== status.node) notes.unshift(`The leader, node ${status.leader}, has the events of brokers, topics and users.`);
   return notes.map(text => html`<p class="soft">${text}</p>`);
 }
 const eventLine = e => html`<div><span class="soft">${when(e.at)}</span> <span class="${{warning: 'warn', error: 'bad'}[e.level] ?? 'soft'}">${

@@ -28,7 +28,7 @@ function showBanner() {
     byId('banner').className = `banner ${style}${isBrief ? ' brief' : ''}`;
     put('banner', html`<b>${heading}</b> ${text}`);
   };
-  if (!answers) return banner('bad', 'This node does not answer', status && 'The numbers below are old.');
+  if (!answers) return banner('bad', `This ${status?.watch ? 'command' : 'node'} does not answer`, status && 'The numbers below are old.');
   if (!status) return;
   const {problems, brokers, partitions} = status, causes = offline.data?.causes ?? [];
   if (problems.length === 0) {
@@ -90,10 +90,10 @@ function chooseTile(event) {
   chosenBroker = status.brokers[[...byId('tiles').children].indexOf(event.target)]?.id ?? chosenBroker;
   showBrokerTiles(status);
 }
-function showBrokerTiles({role, brokers, crash_detection: {mode, unwatched}}) {
+function showBrokerTiles({role, watch, brokers, crash_detection: {mode, unwatched}}) {
   const of = state => brokers.filter(b => stateOf(b) === state).length;
   const ages = brokers.filter(b => !b.fenced && b.lease_age_ms >= 0).map(b => b.lease_age_ms);
-  put('broker-figures', [figure(of('active'), 'active', '', 'active'), figure(of('late'), 'heartbeat late', 'warn', 'late'),
+  put('broker-figures', [figure(of('active'), 'active', '', 'active'), !watch && figure(of('late'), 'heartbeat late', 'warn', 'late'),
     figure(of('stopping'), 'shutting down', '', 'stopping'), figure(of('fenced'), 'fenced', 'bad', 'fenced'),
     ages.length > 0 && html`<div><b>${duration(Math.max(...ages))}</b><span>oldest heartbeat</span></div>`]);
   const tiles = byId('tiles');
@@ -109,7 +109,7 @@ function showBrokerTiles({role, brokers, crash_detection: {mode, unwatched}}) {
   const chosen = brokers.find(b => b.id === chosenBroker);
   put('broker', brokers.length === 0 ? 'No broker has registered yet.' :
     [chosen ? describe(chosen) : 'Each square is a broker', '. ', link('#/brokers', 'Show the table', 'more'),
-      html`<br>${detectionText(mode, role)} `,
+      html`<br>${!watch && detectionText(mode, role)} `,
       unwatched.length > 0 && link(address('brokers', {show: 'unwatched'}), `${count(unwatched.length, 'broker')} not watched`, 'warn')]);
 }
 
@@ -175,6 +175,11 @@ function showLatencies(s) {
   }
 }
 
+function showFindings({summary, unexplained}) {
+  put('findings', [summary.map(line => html`<p class="${unexplained > 0 && line.startsWith('Hayward') && 'bad'}">${line}</p>`),
+    html`<span class="soft">${link('report.txt', 'Show the whole report')}</span>`]);
+}
+
 const notKnown = 'Not known until a leader has confirmed the log of this node.';
 function showOverview() {
   showQuorum(status);
@@ -188,7 +193,8 @@ function showOverview() {
   }
   showMoves(status);
   showRules(status);
-  showLatencies(status);
+  if (status.watch) showFindings(status.watch);
+  else showLatencies(status);
   put('last-events', [eventNotes(), html`<div class="events">${foldedEvents(newestEvents()).slice(0, 10)}</div>`,
     html`<span class="soft">${link('#/events', 'Show all events')}</span>`]);
 }

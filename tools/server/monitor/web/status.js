@@ -121,7 +121,7 @@ function showViews() {
 // Only the leader has the events and the heartbeats, so the page of a standby says where to look.
 function showStandby() {
   const {leader, node, leader_address} = status;
-  byId('standby').hidden = !answers || leader < 0 || leader === node;
+  byId('standby').hidden = !answers || leader < 0 || leader === node || Boolean(status.watch);
   put('standby', html`This node is a standby. The leader is <b>node ${leader}</b>${leader_address && html` at <b>${leader_address}</b>`}.
     <span class="soft">Only its page has the heartbeats and the events of the cluster.</span>`);
 }
@@ -130,8 +130,11 @@ function show() {
   if (status) offline.choose(status.metadata_known && status.partitions.offline > 0 ? 'offline.json' : null);
   showBanner();
   if (!status) return;
-  byId('title').textContent = `Hayward, node ${status.node}`;
-  put('about', `${status.role} (${status.state}) · cluster ${status.cluster_id} · version ${status.version} · running for ${duration(status.uptime_ms)}`);
+  const {watch} = status;  // only `hayward watch` sends it, which is no node
+  document.body.classList.toggle('watch', Boolean(watch));
+  byId('title').textContent = watch ? 'Hayward watch' : `Hayward, node ${status.node}`;
+  put('about', joined([!watch && `${status.role} (${status.state})`, (!watch || status.cluster_id) && `cluster ${status.cluster_id}`,
+    `version ${status.version}`, `running for ${duration(status.uptime_ms)}`].filter(Boolean), ' · '));
   showViews();
   showStandby();
   document.body.classList.toggle('stale', !answers || (status.stale && status.metadata_known));
@@ -144,7 +147,7 @@ function show() {
   listed.path = here.path;
   if (view) showList(view);
   else showOverview();
-  document.title = `${status.problems.length ? '(!) ' : ''}${view ? view.heading + ' · ' : ''}Hayward ${status.node}`;
+  document.title = `${status.problems.length ? '(!) ' : ''}${view ? view.heading + ' · ' : ''}Hayward ${watch ? 'watch' : status.node}`;
 }
 
 function followAddress() {

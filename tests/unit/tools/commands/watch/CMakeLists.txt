@@ -1,0 +1,1 @@
+hayward_test(test_watch LINKS hayward_watch)
