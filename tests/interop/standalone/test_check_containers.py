@@ -1,4 +1,4 @@
-"""`hayward check` warns if the switch would erase a container's data, and tells a quorum of two voters what to do."""
+"""`hayward check` warns if the switch would erase a container's data or add a voter, and tells a quorum of two voters what to do."""
 import pathlib
 import re
 import sys
@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from tests.harness import commands
-from tests.harness.processes import Hayward
+from tests.harness.processes import CLUSTER_ID, Hayward
 from tests.harness.quorum import Quorum
 
 ROOT_OF_CONTAINER = 'mkdir "$0/upper" "$0/work" "$0/image"; mount -t overlay -o "lowerdir=$0/image,upperdir=$0/upper,workdir=$0/work" none "$0/root"'
@@ -70,3 +70,13 @@ def test_two_living_voters_of_three_are_told_to_wait(cluster: Any) -> None:
     third.stop()
     told = commands.run_until(4, f"bring {third.node_id} up to date first", "check", "-c", first.config).stdout
     assert "--skip-voters" not in told
+
+
+@pytest.mark.parametrize("joins", ["true", "false"])
+def test_check_says_whether_a_new_node_would_join_the_voters(cluster: Any, joins: str) -> None:
+    settings = {"controller.quorum.auto.join.enable": joins}
+    voter = cluster.hayward(settings=settings)
+    new = cluster.hayward(start=False, format=False, name="new", node_id=3001, settings={**voter.quorum_properties, **settings})
+    assert commands.run("format", "-t", CLUSTER_ID, "-c", new.config, "--no-initial-controllers").returncode == 0
+    for node in (voter, new):
+        assert ("will join the voters" in commands.run("check", "-c", node.config).stdout) == (node is new and joins == "true")

@@ -191,6 +191,7 @@ void check_node(std::expected<Properties, config::Faults> properties, const Opti
   check_volumes(*settings, running, findings);
   const Stored stored =
       check_directory(*settings, options.skip_voters ? std::nullopt : std::optional(options.timeout_ms), findings);
+  check_auto_join(settings->node, stored, findings);
   const auto security = check_listeners(*settings, stored.node_settings, running, findings);
   if (options.skip_voters || !security) findings.note("voters", "they were not asked");
   else check_voters(*settings, stored, *security, options.timeout_ms, findings);

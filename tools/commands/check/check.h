@@ -98,6 +98,7 @@ void check_kafka_classes(const std::string& kafka, const RunningController& runn
 struct Stored {
   bool is_replayed = false;
   std::string cluster_id;
+  DirectoryId directory_id{};
   std::vector<core::Voter> voters;
   Properties node_settings;  // those that were changed at run time, such as a new key store
 };
@@ -116,6 +117,9 @@ void check_handshakes(const config::ServerConfig& settings, const key_store::Cer
 // Also tries hayward.http.listener. Leaves out the hosts that cannot be resolved.
 void check_ports(const config::ServerConfig& settings, std::span<const net::ListenerSpec> listeners,
                  const RunningController& running, Findings& findings);
+
+// A copied file may have the setting by accident, and a trial must not change the quorum.
+void check_auto_join(const core::NodeConfig& node, const Stored& stored, Findings& findings);
 
 void check_voters(const config::ServerConfig& settings, const Stored& stored, const ClientSecurity& security,
                   int timeout_ms, Findings& findings);

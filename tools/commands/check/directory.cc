@@ -135,7 +135,7 @@ Offset replay(const config::ServerConfig& settings, std::optional<int> brokers_m
   if (!bootstrap) refuse("{}", bootstrap.error());
   core::NodeConfig config = settings.node;
   config.cluster_id = stored.cluster_id = identity->cluster_id;
-  config.directory_id = identity->directory_id;
+  config.directory_id = stored.directory_id = identity->directory_id;
   config.bootstrap_records = *bootstrap;
   const fs::path folder = settings.log.metadata_dir / log::partition_directory_name;
   const bool was_running = settings.has_broker && find_running_controller(settings.log.metadata_dir).exists;

@@ -67,6 +67,17 @@ void check_quorum(const LeaderSearchOptions& search, NodeId self, const std::str
 
 }  // namespace
 
+void check_auto_join(const core::NodeConfig& node, const Stored& stored, Findings& findings) {
+  const auto is_this_node = [&](const core::Voter& voter) {
+    return voter.id == node.node_id && (stored.voters.empty() || voter.directory == stored.directory_id);
+  };
+  if (!node.auto_join || std::ranges::any_of(stored.voters.empty() ? node.static_voters : stored.voters, is_this_node))
+    return;
+  findings.note("voters",
+                "this node will join the voters of a dynamic quorum by itself. To keep it an observer, remove "
+                "controller.quorum.auto.join.enable=true");
+}
+
 void check_voters(const config::ServerConfig& settings, const Stored& stored, const ClientSecurity& security,
                   int timeout_ms, Findings& findings) {
   const auto& voters = stored.voters.empty() ? settings.node.static_voters : stored.voters;

@@ -26,7 +26,7 @@ def path(tmp_path):
     scripts = tmp_path / "bin"
     scripts.mkdir()
     (scripts / "hayward").symlink_to(HAYWARD)
-    for name, main in (("kafka-server-start.sh", "kafka.Kafka"), ("kafka-storage.sh", TOOLS["storage"])):
+    for name, main in (("kafka-server-start.sh", "kafka.Kafka"), ("kafka-storage.sh", TOOLS["storage"]), ("kafka-cluster.sh", TOOLS["cluster"])):
         (scripts / name).write_text(f'#!/bin/sh\nexec {shlex.join(kafka_jars.java(main))} "$@"\n')
         (scripts / name).chmod(0o755)
     return f"{scripts}:{os.environ['PATH']}"
@@ -77,6 +77,7 @@ class Reader:
         gone = self.quorum.nodes.pop(old)
         assert gone.stop() in (0, 143), gone.log()[-2000:]
         del self.quorum.ports[old]
+        self.run("unregister", old)
         self.run("wait", process.node_id)
 
 
