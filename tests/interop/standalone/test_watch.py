@@ -150,7 +150,8 @@ def test_a_directory_is_judged_and_stays_as_it_is(cluster, instead, code):
     done = run("watch", "--from", node.data, "--json")
     report = json.loads(done.stdout)
     assert (done.returncode, report["decisions"]["equal"], report["crashes"]) == (code, 10 - code, None), done
-    assert [(each["partition"], each["written"]["leader"], each["hayward"]["leader"]) for each in report["decisions"]["differences"]] == [(0, 3, 2)] * code
+    assert [(each["partition"], each["written"]["leader"], each["hayward"]["leader"])
+            for each in report["decisions"]["differences"]] == [(0, 3, 2)] * code
     assert contents(node.data) == before
 
 

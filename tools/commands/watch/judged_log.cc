@@ -20,6 +20,7 @@ using records::RecordType;
 constexpr std::size_t smallest_part = core::WorkLimits().partitions_per_slice;
 
 bool changes_partition(const records::Frame& frame) { return frame.type == RecordType::partition_change; }
+bool is_no_op(const records::Frame& frame) { return frame.type == RecordType::no_op && !frame.body.empty(); }
 
 // A record that cannot be decoded names no broker here, and its replay ends the command.
 template <class Record>
@@ -65,7 +66,9 @@ bool JudgedLog::may_go_on(std::size_t first_of_batch) const {
   const auto batch = std::span(frames_).subspan(first_of_batch);
   if (batch.size() >= smallest_part && std::ranges::all_of(batch.last(smallest_part - 1), changes_partition))
     return true;
-  // Hayward's controller writes the record about the broker before it begins with the slices.
+  // Hayward's controller writes the record about the broker before its slices, and can write a no-op between them.
+  if (batch.size() == 1 && is_no_op(batch.front()))
+    return first_of_batch > 0 && !is_no_op(frames_[first_of_batch - 1]) && author().may_be_hayward;
   const auto last = batch.empty() ? std::nullopt : operation_of(frames_.size() - 1);
   return last && comes_before_its_changes(last->cause) && author().may_be_hayward;
 }
@@ -116,14 +119,16 @@ std::size_t JudgedLog::position_of(std::int64_t offset) const {
 }
 
 std::size_t JudgedLog::end_of_changes(std::size_t from) const {
-  while (from < frames_.size() && changes_partition(frames_[from])) ++from;
+  while (from < frames_.size() && (changes_partition(frames_[from]) || is_no_op(frames_[from]))) ++from;
   return from;
 }
 
 std::vector<Change> JudgedLog::changes_in(std::size_t from, std::size_t end) const {
   std::vector<Change> changes;
   changes.reserve(end - from);
-  for (; from < end; ++from) changes.emplace_back(metadata.image.topics(), frames_[from]);
+  for (; from < end; ++from) {
+    if (changes_partition(frames_[from])) changes.emplace_back(metadata.image.topics(), frames_[from]);
+  }
   sort_by_partition(changes);
   return changes;
 }

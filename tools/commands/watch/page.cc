@@ -3,6 +3,7 @@
 
 #include <openssl/crypto.h>
 
+#include "engine/base/address_of.h"
 #include "net/inbound/listener.h"
 #include "tools/commands/watch/report.h"
 #include "tools/lib/base/stop.h"
@@ -48,7 +49,7 @@ Page::Page(WatchedCluster& cluster, std::uint16_t port)
     : cluster_(cluster), prefix_(fmt::format("/{:016x}{:016x}/", random_seed(), random_seed())) {
   const net::ListenerSpec spec{.name = "--port", .host = "127.0.0.1", .port = port};
   const net::OpenListener listener = or_stop(net::open_listeners({&spec, 1}), exit_unavailable).front();
-  address_ = fmt::format("http://{}:{}{}", spec.host, listener.port, prefix_);
+  address_ = "http://" + address_of(spec.host, listener.port) + prefix_;
   server_ = or_stop(HttpServer::start(listener.fd, {.get = [this](std::string_view path) { return get(path); },
                                                     .tick = [] {},
                                                     .query = [this](const HttpQuery& asked) { return query(asked); },

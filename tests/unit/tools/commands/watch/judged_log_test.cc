@@ -309,10 +309,24 @@ TEST_F(Judging, HaywardsSlicesAreJudgedUntilAnotherRecordComesBetween) {
   let_hayward_lead();
   create(700, {1, 2}, {1, 2}, 1);
   write({shut_down(1)});
+  write({frame(records::NoOpRecord{})});
   write(all_changed(0, 500, 2, {2}));
   write({frame(topic("between", 2))});
   write(all_changed(500, 700, 2, {2}));
   expect(500, Reason::slices, 200);
+}
+
+TEST_F(Judging, ANoOpDoesNotEndHaywardsSlicesButTwoDo) {
+  let_hayward_lead();
+  create(1000, {1, 2}, {1, 2}, 1);
+  write(all_changed(0, 500, 2, {2}));
+  write({frame(records::NoOpRecord{})});
+  write(all_changed(500, 1000, 2, {2}));
+  write({fence(1)});
+  expect(1000);
+  write(all_changed(0, 500, same, {2, 1}));
+  for (int i = 0; i < 2; ++i) write({frame(records::NoOpRecord{})});
+  EXPECT_EQ(decisions_.last.offset.value, next_.value - 1);
 }
 
 TEST_F(Judging, HaywardMayPassOverABrokerOnlySoonAfterAFailover) {
