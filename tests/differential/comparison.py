@@ -9,6 +9,7 @@ import json
 from tests.differential import records
 from tests.differential.side import Side
 from tests.differential.texts import text_differences
+from tests.harness import commands
 from tests.harness.processes import active, wait_until
 
 # With these settings, the controller does not fence slow brokers, and does not write periodic records.
@@ -54,6 +55,8 @@ def run(scenario, controller, name, jvm, reference=None):
     side.reference = reference
     wait_until_registered(side)
     scenario(side)
+    judged = commands.run("watch", "--from", controller.data)
+    assert judged.returncode == 0, f"`hayward watch` disagrees with the log of {name}:\n{judged.stdout[:3000]}{judged.stderr}"
     return side
 
 

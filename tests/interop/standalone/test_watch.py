@@ -1,5 +1,6 @@
 """`hayward watch` beside Hayward's own controller: its page, its ports, and what it lives through."""
 import json
+import signal
 import socket
 import subprocess
 
@@ -11,7 +12,8 @@ from tests.harness.commands import run, run_until
 from tests.harness.model_brokers import ModelBrokers, registration
 from tests.harness.processes import CLUSTER_ID, free_port, wait_until
 from tests.harness.recovery_guide import contents, kill
-from tests.harness.single_voter import QUIET, SEGMENT, SNAPSHOTS, create, grow_until_next_snapshot, register_broker, restore, single_voter
+from tests.harness.single_voter import (QUIET, SEGMENT, SNAPSHOTS, create, end_of, grow_until_next_snapshot, register_broker, restore,
+                                        single_voter, snapshots)
 from tests.harness.watching import Watch, spoil_election
 
 PATIENT = {"broker.session.timeout.ms": 600000}
@@ -65,8 +67,22 @@ def test_the_page_has_the_report_the_advice_and_the_events(cluster, tmp_path):
         browser.follow("#rows", "orders")
         browser.wait_for("#list", "none")
         node.stop()
-        browser.wait_for("#banner", "gets no records from a leader")
+        browser.wait_for("#banner", "no records from a leader")
         assert browser.errors == []
+    code, report = watch.end()
+    assert code == 4 and "The report is not up to date" in report
+
+
+def test_a_closed_terminal_and_a_broken_pipe_do_not_lose_the_report(cluster):
+    node = single_voter(cluster, {})
+    watch = watching(cluster, node)
+    watch.signal(signal.SIGHUP)
+    watch.wait_for_exit(0)
+    assert "Hayward would have decided" in watch.output.read_text()
+    since = len(watch.log())
+    watch.start(stdout=subprocess.PIPE).wait_for_log("Ctrl+C", since=since)
+    watch.process.stdout.close()
+    assert watch.end()[0] == 4 and "Hayward would have decided" in watch.log()
 
 
 def test_a_port_that_closes_is_a_crash_only_if_the_fence_follows(cluster):
@@ -106,15 +122,17 @@ def test_it_goes_on_with_a_renewed_certificate_after_a_restart(cluster, tmp_path
 
 
 def test_records_that_the_leader_has_deleted_are_counted(cluster):
-    node = single_voter(cluster, {**SNAPSHOTS, "internal.metadata.log.segment.bytes": 1024, "metadata.max.retention.bytes": 0})
+    node = single_voter(cluster, {**SNAPSHOTS, "internal.metadata.log.segment.bytes": 1024})
     watch = watching(cluster, node)
     watch.pause()
     watch.wait_paused()
-    for number in range(1000):
+    for number in range(20):
         grow_until_next_snapshot(node, f"t{number}")
-        if number > 10 and not (node.data / SEGMENT).exists():
-            break
-    kill(node)  # so that the answer to the last fetch is the only one before the gap
+    node.stop()
+    *old, newest = snapshots(node)  # retention would delete them only after a minute
+    replaced = [segment for segment in node.segments() if end_of(segment) <= end_of(newest)][:-1]
+    for path in (*old, *(file for segment in replaced for file in segment.parent.glob(segment.stem + ".*"))):
+        path.unlink(missing_ok=True)
     node.start().wait_ready()
     create(node, "last")
     watch.resume()

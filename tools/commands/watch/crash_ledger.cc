@@ -9,9 +9,9 @@ namespace {
 using State = core::WatchNews::State;
 
 constexpr std::int64_t prompt_ns = ms_to_ns(2000);
-// A broker that shuts down closes its port when it learns of its fence, and it can learn that first. The controller
-// also waits so long before it acts.
-constexpr std::int64_t together_ns = ms_to_ns(50);
+// A broker that shuts down closes its port when it learns of its fence, and it can learn that first. After a real
+// crash, Java's controller waits for most of a session, and Hayward's for 50 ms.
+constexpr std::int64_t together_under_java_ns = ms_to_ns(1000), together_ns = ms_to_ns(25);
 // The log does not tell broker.session.timeout.ms. A broker that one leader has not fenced for so long is alive.
 constexpr std::int64_t longest_session_ns = ms_to_ns(120'000);
 // A broker opens its listeners only after it is unfenced.
@@ -54,13 +54,13 @@ void CrashLedger::follow_all(const core::Cluster& cluster, const Time& now) {
   for (const auto& [id, broker] : cluster.brokers()) add(broker, now);
 }
 
-void CrashLedger::follow(const core::Cluster& cluster, NodeId id, Stamp at, const Time& now) {
+void CrashLedger::follow(const core::Cluster& cluster, NodeId id, Stamp at, bool by_java, const Time& now) {
   const core::BrokerRegistration* broker = cluster.broker(id);
   if (const auto known = brokers_.find(id); known != brokers_.end()) {
     Broker& before = known->second;
     // A successor can register when the session has ended, which may be before the controller has looked at it.
     if (broker == nullptr || broker->fenced || broker->epoch != before.epoch) {
-      if (broker != nullptr) note_fence(id, before, at, now.mono);
+      if (broker != nullptr) note_fence(id, before, at, by_java, now.mono);
       gone_.push_back({id, before.epoch});
       brokers_.erase(known);
     } else if (broker->in_controlled_shutdown && !before.is_shutting_down && before.port == PortState::closed &&
@@ -71,12 +71,14 @@ void CrashLedger::follow(const core::Cluster& cluster, NodeId id, Stamp at, cons
   if (broker != nullptr) add(*broker, now);
 }
 
-void CrashLedger::note_fence(NodeId id, const Broker& broker, Stamp at, MonoTime now) {
+void CrashLedger::note_fence(NodeId id, const Broker& broker, Stamp at, bool by_java, MonoTime now) {
   Fence fence{id, at, is_prompt(now) ? broker.port : PortState::unknown};
   const std::int64_t earlier_ns = now - broker.since.mono;
-  if (is_prompt(now) && broker.was_open && earlier_ns < together_ns) fence.port = PortState::open;
+  if (is_prompt(now) && broker.was_open && earlier_ns < (by_java ? together_under_java_ns : together_ns))
+    fence.port = PortState::open;
   if (fence.port == PortState::closed || fence.port == PortState::silent) fence.earlier_ms = earlier_ns / ms_to_ns(1);
   else if (broker.is_shutting_down) fence.port = PortState::shutting_down;
+  fence.spans_failover = fence.earlier_ms > 0 && broker.since.mono < steady_since_;
   if (fence.port == PortState::closed) {
     crashes_.least_ms = std::min(crashes_.least_ms, fence.earlier_ms);
     crashes_.most_ms = std::max(crashes_.most_ms, fence.earlier_ms);
@@ -91,14 +93,14 @@ void CrashLedger::note_going_on(NodeId id, Broker& broker) {
   broker.port = PortState::unknown;
 }
 
-// A broker closes idle connections, so an end means nothing until the port has refused the next one.
+// A broker closes idle connections, so an end means nothing until the port has failed to accept the next one.
 void CrashLedger::note(const core::WatchNews& news, const Time& now) {
   if (!wants(news.broker)) return;
   Broker& broker = brokers_.at(news.broker.id);
   if (news.state == State::open) {
     if (broker.port == PortState::closed) note_going_on(news.broker.id, broker);
     broker.port = PortState::open;
-    broker.was_open = true;
+    broker.was_open = crashes_.has_reached_a_port = true;
     return;
   }
   if (broker.port == PortState::open) {

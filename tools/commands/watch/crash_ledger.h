@@ -20,7 +20,7 @@ class CrashLedger {
   // For an image whose last records were not seen one by one.
   void follow_all(const core::Cluster& cluster, const Time& now);
   // The record at `at`, which has arrived at `now`, has changed the registration of this broker.
-  void follow(const core::Cluster& cluster, NodeId id, Stamp at, const Time& now);
+  void follow(const core::Cluster& cluster, NodeId id, Stamp at, bool by_java, const Time& now);
   void note(const core::WatchNews& news, const Time& now);
 
   struct Order {
@@ -50,7 +50,7 @@ class CrashLedger {
 
   bool is_prompt(MonoTime now) const;
   void add(const core::BrokerRegistration& broker, const Time& now);
-  void note_fence(NodeId id, const Broker& broker, Stamp at, MonoTime now);
+  void note_fence(NodeId id, const Broker& broker, Stamp at, bool by_java, MonoTime now);
   void note_going_on(NodeId id, Broker& broker);
 
   std::map<NodeId, Broker> brokers_;  // the unfenced ones

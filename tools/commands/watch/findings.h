@@ -96,6 +96,7 @@ struct Fence {
   Stamp at;
   PortState port = PortState::unknown;
   std::int64_t earlier_ms = 0;  // if the port was closed or silent
+  bool spans_failover = false;  // that time includes one in which the command had no leader
 };
 
 struct BrokerPort {
@@ -112,6 +113,7 @@ struct Crashes {
   std::uint64_t went_on = 0;                       // ports that closed while their broker went on
   std::deque<Fence> last_fences;
   std::deque<BrokerPort> last_went_on;
+  bool has_reached_a_port = false;
   std::size_t watched = 0;
   std::vector<BrokerPort> unreachable;
 };
@@ -120,6 +122,7 @@ struct Findings {
   std::string cluster_id;  // empty if it is not known
   Decisions decisions;
   std::optional<Crashes> crashes;  // nullopt: the log came from a directory
+  std::string trouble{};           // since when, and why, no records arrive; empty if they do
 };
 
 }  // namespace hayward::tools::watch

@@ -86,7 +86,10 @@ struct Mismatch {
     const core::Cluster& cluster = image.cluster();
     const bool may_be_kafka_3 = !image.features().metadata_version().value_or(core::minimum_metadata_version).elr();
     if (operation.cause == Cause::registration && operation.changes.empty() && may_be_kafka_3) return Reason::restarted;
-    if (!std::ranges::equal(written.replicas(), decided.replicas()) && before.is_reassigning())
+    const bool is_clean = written.in_isr(written.leader) &&
+                          (before.in_isr(written.leader) || before.in_elr(written.leader)) &&
+                          written.in_isr(broker()) == decided.in_isr(broker());
+    if (written.is_reassigning() && !decided.is_reassigning() && (is_clean || is_unchanged(written)))
       return Reason::reassignment;
     if (written.leader == decided.leader) {
       Roles without_outdated = roles_of(written);
@@ -108,11 +111,7 @@ struct Mismatch {
   }
 
   std::optional<Reason> reason_under_hayward() const {
-    const core::Topics& topics = image.topics();
-    const std::size_t size = operation.cause == Cause::unfence    ? topics.leaderless_of(broker()).size()
-                             : operation.cause == Cause::shutdown ? topics.in_isr_of(broker()).size()
-                                                                  : 0;
-    if (is_unchanged(written) && size > usual_limits.partitions_per_slice) return Reason::slices;
+    if (is_unchanged(written) && needs_slices(image, operation)) return Reason::slices;
     // A new leader passes over the brokers of its predecessor until they have found it (invariant L15).
     const Stamp elected = operation.author.elected;
     const std::int64_t longest_ms = core::longest_first_lease(core::NodeConfig().broker_session_timeout_ms);
@@ -134,7 +133,7 @@ struct Mismatch {
 };
 
 struct Comparison {
-  std::uint64_t equal = 0;
+  std::uint64_t equal = 0, foreign = 0;
   Counts<Reason> unequal;
   std::vector<Difference> differences;
 
@@ -142,6 +141,8 @@ struct Comparison {
            const Frame* ours) {
     if (theirs != nullptr && ours != nullptr && std::ranges::equal(theirs->body, ours->body)) return void(++equal);
     const Partition written = after(before, theirs), decided = after(before, ours);
+    // An unfence is there to elect, so such a change belongs to what has followed it, for example a registration.
+    if (operation.cause == Cause::unfence && ours == nullptr && !written.has_leader()) return void(++foreign);
     if (roles_of(written) == roles_of(decided)) return void(++equal);
     const Reason reason = Mismatch{image, operation, before, written, decided}.reason();
     ++unequal[reason];
@@ -208,6 +209,14 @@ void sort_by_partition(std::vector<Change>& changes) {
   std::ranges::stable_sort(changes, std::less(), &Change::before);
 }
 
+bool needs_slices(const Image& image, const Operation& operation) {
+  const NodeId broker = operation.brokers.front().id;
+  if (operation.cause == Cause::unfence)
+    return image.topics().leaderless_of(broker).size() > usual_limits.partitions_per_slice;
+  return operation.cause == Cause::shutdown &&
+         image.topics().in_isr_of(broker).size() > usual_limits.partitions_per_slice;
+}
+
 void judge(const Image& image, const Operation& operation, Decisions& decisions) {
   // Only the broker's request says whether it was shut down cleanly. Without changes, it must have been.
   const bool registers = operation.cause == Cause::registration;
@@ -216,6 +225,7 @@ void judge(const Image& image, const Operation& operation, Decisions& decisions)
     Comparison after_clean = compare_without_file(image, operation, true);
     if (after_clean.unequal[Reason::unexplained] == 0) result = std::move(after_clean);
   }
+  decisions.other_changes -= operation.changes.size() - result.foreign;
   if (!operation.is_news && result.equal + result.unequal.sum() == 0) return;
   decisions.operations[operation.cause] += operation.brokers.size();
   decisions.only_by_java &= !operation.author.may_be_hayward;

@@ -40,6 +40,9 @@ struct Operation {
   bool may_be_cut = false;        // its last changes may be missing
 };
 
+// Whether Hayward's controller would make the changes of this unfence or shutdown after the batch that begins it.
+bool needs_slices(const core::Image& image, const Operation& operation);
+
 // `image` has all records before the operation.
 void judge(const core::Image& image, const Operation& operation, Decisions& decisions);
 

@@ -70,7 +70,7 @@ bool JudgedLog::may_go_on(std::size_t first_of_batch) const {
   if (batch.size() == 1 && is_no_op(batch.front()))
     return first_of_batch > 0 && !is_no_op(frames_[first_of_batch - 1]) && author().may_be_hayward;
   const auto last = batch.empty() ? std::nullopt : operation_of(frames_.size() - 1);
-  return last && comes_before_its_changes(last->cause) && author().may_be_hayward;
+  return last && needs_slices(metadata.image, *last) && author().may_be_hayward;
 }
 
 void JudgedLog::replay(bool is_early) {
@@ -187,7 +187,7 @@ std::size_t JudgedLog::judge_changes_before(Operation operation, std::size_t fro
   }
   if (after_repeated > from) return after_repeated;  // until then, the image does not show whom a change concerns
   if (after_foreign > from) return after_foreign;
-  hand_over(operation);
+  judge(metadata.image, operation, decisions_);
   return next;
 }
 
@@ -212,13 +212,8 @@ std::size_t JudgedLog::judge_changes_after(Operation operation, std::size_t from
     std::erase_if(operation.failed_directories,
                   [&](DirectoryId directory) { return std::ranges::contains(report->log_dirs, directory); });
   }
-  hand_over(operation);
-  return end;
-}
-
-void JudgedLog::hand_over(const Operation& operation) {
-  decisions_.other_changes -= operation.changes.size();
   judge(metadata.image, operation, decisions_);
+  return end;
 }
 
 }  // namespace hayward::tools::watch

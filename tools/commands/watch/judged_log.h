@@ -35,6 +35,8 @@ class JudgedLog {
   void add(const BatchHeader& header, Bytes batch);
   // Replays the batches that wait. More can be added afterwards.
   void finish() { replay(true); }
+  // Of the record that is being replayed.
+  Author author() const;
 
   recovery::Metadata metadata;
 
@@ -47,7 +49,6 @@ class JudgedLog {
   bool may_go_on(std::size_t first_of_batch) const;
   void replay(bool is_early);
   void note_leader(const BatchRecord& record, Stamp at);
-  Author author() const;
   std::size_t position_of(std::int64_t offset) const;
   std::size_t end_of_changes(std::size_t from) const;
   std::vector<Change> changes_in(std::size_t from, std::size_t end) const;
@@ -56,7 +57,6 @@ class JudgedLog {
   std::size_t look_at(std::size_t position, Stamp at, bool is_early);
   std::size_t judge_changes_before(Operation operation, std::size_t from, std::size_t end);
   std::size_t judge_changes_after(Operation operation, std::size_t from, bool is_early);
-  void hand_over(const Operation& operation);
 
   std::filesystem::path name_;
   Offset start_;

@@ -71,7 +71,7 @@ HttpResponse Page::get(std::string_view path) const {
   const Findings findings = cluster_.findings();
   if (path == "/report.txt") return {.body = report_text(findings)};
   if (path == "/report.json") return {.type = "application/json", .body = report_json(findings)};
-  const Snapshot snapshot = cluster_.snapshot(*findings.crashes);
+  const Snapshot snapshot = cluster_.snapshot(findings);
   if (path == "/metrics") return {200, metrics_content_type, metrics_of(snapshot.report, findings)};
   if (path == "/status.json")
     return {.type = "application/json", .body = status_of(snapshot, cluster_.events(), findings)};

@@ -31,7 +31,7 @@ constexpr auto reasons = std::to_array<Words>({
     {"stopping", "Hayward elects no broker that has begun to shut down"},
     {"failed_directory", "Hayward elects no replica in a directory that the same heartbeat reports as failed"},
     {"new_disk", "Hayward elects a replica that has lost its disk only if no other replica can have records"},
-    {"reassignment", "Hayward ends a reassignment as soon as enough of its target replicas are in sync"},
+    {"reassignment", "Hayward would already have ended this reassignment, because its new replicas were in sync"},
     {"outdated_elr", "Hayward removes former replicas from the ELR, and clears it while the feature is off"},
     {"many_offline", "with so many offline partitions, Hayward leaves this unclean election to its periodic scan"},
     {"interrupted", "a failover or the end of the log has interrupted the controller"},
@@ -64,22 +64,29 @@ std::uint64_t partitions_with(std::string_view verdict, const Decisions& decisio
 std::string seconds(std::int64_t ms) { return fmt::format("{:.1f}", static_cast<double>(ms) / 1000); }
 
 std::string crash_summary(const Crashes& crashes, std::string_view who) {
-  const std::uint64_t closed = crashes.fences[PortState::closed], others = crashes.fences.sum() - closed;
-  std::string text = fmt::format("{} fenced no broker whose port had closed.", who);
+  if (!crashes.has_reached_a_port)
+    return "The command has reached no broker's port, so it knows nothing about crashes.";
+  const std::uint64_t closed = crashes.fences[PortState::closed], unknown = crashes.fences[PortState::unknown];
+  const std::uint64_t others = crashes.fences.sum() - closed - unknown;
+  std::string text = fmt::format("{} fenced no broker whose port was seen to close.", who);
   if (closed > 0) {
     const std::string least = seconds(crashes.least_ms), most = seconds(crashes.most_ms);
     text = fmt::format("{} fenced {} whose {} had closed {} s earlier.", who, readable_count(closed, "broker"),
                        closed == 1 ? "port" : "ports", least == most ? most : least + " to " + most);
   }
   if (others > 0) text += fmt::format(" {} had no closed port.", readable_count(others, "other fence"));
+  if (unknown > 0) text += fmt::format(" For {}, the port is not known.", readable_count(unknown, "fence"));
   if (crashes.went_on == 0) return text + " No port closed while its broker went on.";
   return text + fmt::format(" {} closed while {} went on.", readable_count(crashes.went_on, "port"),
                             crashes.went_on == 1 ? "its broker" : "their brokers");
 }
 
 std::string decision_summary(const Decisions& decisions, std::string_view who) {
-  const std::uint64_t operations = decisions.operations.sum();
-  if (operations == 0) return "No broker was fenced, returned or shut down, so there is no decision to compare.";
+  // A registration is a part of a return.
+  const auto operations =
+      std::max<std::uint64_t>(decisions.operations.sum() - decisions.operations[Cause::registration], 1);
+  if (decisions.operations.sum() == 0)
+    return "No broker was fenced, returned or shut down, so there is no decision to compare.";
   std::string text =
       fmt::format("Hayward would have decided as {} did for {} of {}, in {} {}.", who, readable_number(decisions.equal),
                   readable_count(decisions.equal + decisions.unequal.sum(), "partition"), readable_number(operations),
@@ -146,9 +153,10 @@ std::string crashes_text(const Crashes& crashes) {
   };
   add_heading("Fences", crashes.last_fences.size(), crashes.fences.sum());
   for (const Fence& fence : crashes.last_fences) {
-    text += fmt::format("  {}  broker {}, offset {}: {}{}\n", recovery::utc_text(fence.at.time_ms), fence.broker.value,
-                        fence.at.offset.value, words_of(fence.port).text,
-                        fence.earlier_ms > 0 ? " " + seconds(fence.earlier_ms) + " s earlier" : "");
+    text += fmt::format("  {}  broker {}, offset {}: {}{}{}\n", recovery::utc_text(fence.at.time_ms),
+                        fence.broker.value, fence.at.offset.value, words_of(fence.port).text,
+                        fence.earlier_ms > 0 ? " " + seconds(fence.earlier_ms) + " s earlier" : "",
+                        fence.spans_failover ? ", which includes a failover or an outage of the controllers" : "");
   }
   add_ports("Ports that closed while their broker went on", crashes.last_went_on, crashes.went_on);
   add_ports("Ports that cannot be reached", crashes.unreachable, 0);
@@ -198,7 +206,8 @@ void add_crashes(const Crashes& crashes, Json& json) {
   for (const Fence& fence : crashes.last_fences) {
     add_stamp(fence.at, json.begin_object());
     json.key("broker").value(fence.broker.value).key("port").value(words_of(fence.port).name);
-    json.key("earlier_ms").value(fence.earlier_ms > 0 ? std::optional(fence.earlier_ms) : std::nullopt).end_object();
+    json.key("earlier_ms").value(fence.earlier_ms > 0 ? std::optional(fence.earlier_ms) : std::nullopt);
+    json.key("spans_failover").value(fence.spans_failover).end_object();
   }
   json.end_array().key("went_on").value(crashes.went_on).key("watched").value(crashes.watched);
   add_ports("last_went_on", crashes.last_went_on);
@@ -214,23 +223,26 @@ std::vector<std::string> summary_of(const Findings& findings) {
   std::vector<std::string> lines;
   if (findings.crashes) lines.push_back(crash_summary(*findings.crashes, is_java ? "Java" : "The controller"));
   lines.push_back(decision_summary(decisions, is_java ? "Java" : "the controller"));
+  if (!findings.trouble.empty()) lines.push_back("The report is not up to date, because " + findings.trouble);
   if (decisions.missed_records > 0)
     lines.push_back(fmt::format("{} could not be judged, because the leader's log had moved past the command.",
                                 readable_count(static_cast<std::size_t>(decisions.missed_records), "record")));
   if (findings.crashes) lines.push_back(reach_summary(*findings.crashes));
   if (decisions.first) {
-    lines.push_back(fmt::format(
-        "The decisions are those in the offsets {} to {}, from {} to {}. That leaves out {} of partitions, such as "
-        "those that leaders and admins ask for.",
-        decisions.first->offset.value, decisions.last.offset.value, recovery::utc_text(decisions.first->time_ms),
-        recovery::utc_text(decisions.last.time_ms), readable_count(decisions.other_changes, "other change")));
+    lines.push_back(fmt::format("The decisions are those in the offsets {} to {}, from {} to {}.",
+                                decisions.first->offset.value, decisions.last.offset.value,
+                                recovery::utc_text(decisions.first->time_ms),
+                                recovery::utc_text(decisions.last.time_ms)));
   }
+  if (decisions.other_changes > 0)
+    lines.back() += fmt::format(" That leaves out {} of partitions, such as those that leaders and admins ask for.",
+                                readable_count(decisions.other_changes, "other change"));
   return lines;
 }
 
 std::string report_text(const Findings& findings) {
   std::string text = findings.cluster_id.empty() ? "" : terminal::format("Cluster {}\n\n", findings.cluster_id);
-  for (const std::string& line : summary_of(findings)) text += line + "\n";
+  for (const std::string& line : summary_of(findings)) text += terminal::format("{}\n", line);
   if (findings.crashes) text += crashes_text(*findings.crashes);
   return text + differences_text(findings.decisions);
 }

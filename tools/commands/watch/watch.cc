@@ -17,10 +17,14 @@ namespace hayward::tools::watch {
 namespace {
 
 // A week of findings must not be lost with the error that ends the command.
-int print_report(const Findings& findings, bool json, const std::optional<Stop>& error) {
+int print_report(const Findings& findings, bool json, std::optional<Stop> error) {
+  if (!error && !findings.trouble.empty()) error = Stop(exit_unavailable, findings.trouble);
   const std::string text = json ? report_json(findings, error ? error->what() : "") : report_text(findings);
-  if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0)
-    return report_error(exit_unavailable, "cannot write the report to standard output");
+  // In a pipe, Ctrl+C has also ended the reader.
+  if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0) {
+    std::fputs(text.c_str(), stderr);
+    error = error.value_or(Stop(exit_unavailable, "the report is above, because standard output cannot be written"));
+  }
   if (error) report_error(0, error->what());
   if (findings.decisions.unequal[Reason::unexplained] > 0) return exit_failed;
   return error ? error->exit_code : exit_ok;
@@ -53,9 +57,14 @@ void watch_cluster(const recovery::BackupOptions& source, std::uint16_t port, bo
   };
   // A request to a leader that hangs can take longer than a user waits, so another thread prints the report.
   const auto on_start = [&] {
-    for (const int number : {SIGINT, SIGTERM}) std::signal(number, [](int) { is_asked_to_stop = true; });
+    const auto ask_to_stop = [](int) { is_asked_to_stop = true; };
+    for (const int number : {SIGINT, SIGTERM}) std::signal(number, ask_to_stop);
+    if (std::signal(SIGHUP, ask_to_stop) == SIG_IGN) std::signal(SIGHUP, SIG_IGN);  // as under nohup
+    std::signal(SIGPIPE, SIG_IGN);
     std::thread([&] {
-      while (!is_asked_to_stop) std::this_thread::sleep_for(std::chrono::milliseconds(50));
+      // The last pause lets the reader of a pipe end first, so that the report is not lost in that pipe.
+      for (bool is_last = false; !std::exchange(is_last, is_asked_to_stop);)
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
       end(std::nullopt);
     }).detach();
     std::fprintf(stderr, "The status page is at %s\nCtrl+C prints the report and ends the command.\n",

@@ -2,6 +2,7 @@
 #include "tools/commands/watch/watched_cluster.h"
 
 #include "engine/core/image/walk_budget.h"
+#include "tools/lib/base/time_text.h"
 #include "tools/lib/log_copy/backup_source.h"
 #include "tools/lib/log_copy/log_report.h"
 #include "tools/server/process/build_name.h"
@@ -43,7 +44,9 @@ void WatchedCluster::after_record(core::Image& image, Stamp at) {
   record_watch_->replayed(elections_);
   for (const NodeId id : image.take_changed_brokers()) {
     if (follows_brokers_)
-      ports_.with_ledger([&](CrashLedger& ledger) { ledger.follow(image.cluster(), id, at, arrival_); });
+      ports_.with_ledger([&](CrashLedger& ledger) {
+        ledger.follow(image.cluster(), id, at, !log_->author().may_be_hayward, arrival_);
+      });
   }
 }
 
@@ -84,7 +87,7 @@ void WatchedCluster::note_current(Epoch epoch) {
   const std::scoped_lock lock(mutex_);
   const Time now = time_now();
   if (!current_at_ || now.mono - arrival_.mono > idle_ns) log_->finish();
-  current_at_ = now.mono;
+  current_at_ = now;
   trouble_.clear();
   ports_.with_ledger([&](CrashLedger& ledger) {
     if (!std::exchange(follows_brokers_, true)) ledger.follow_all(image().cluster(), now);
@@ -111,11 +114,18 @@ bool WatchedCluster::has_caught_up() {
 Findings WatchedCluster::findings(bool is_final) {
   const std::scoped_lock lock(mutex_);
   if (is_final) log_->finish();
-  return {view_ ? view_->cluster_id : "", decisions_,
-          ports_.with_ledger([](CrashLedger& ledger) { return ledger.crashes(time_now().mono); })};
+  const MonoTime now = time_now().mono;
+  Findings findings{view_ ? view_->cluster_id : "", decisions_,
+                    ports_.with_ledger([&](CrashLedger& ledger) { return ledger.crashes(now); })};
+  // The search for the next leader can take a while, so this does not wait for its result.
+  if (current_at_ && now - current_at_->mono > stuck_after_ns) {
+    findings.trouble = "the command has had no records from a leader since " +
+                       recovery::utc_text(current_at_->wall_ms) + (trouble_.empty() ? "" : ": " + trouble_);
+  }
+  return findings;
 }
 
-Snapshot WatchedCluster::snapshot(const Crashes& crashes) {
+Snapshot WatchedCluster::snapshot(const Findings& findings) {
   const std::scoped_lock lock(mutex_);
   Snapshot snapshot{{}, view_};
   core::Report& report = snapshot.report;
@@ -127,13 +137,11 @@ Snapshot WatchedCluster::snapshot(const Crashes& crashes) {
   if (view_) recovery::add_quorum_view(*view_, report);
   core::add_metadata(image(), topic_rules_, unknown_file, report);
   report.knows_metadata = current_at_.has_value();
-  for (const BrokerPort& port : crashes.unreachable)
+  for (const BrokerPort& port : findings.crashes->unreachable)
     report.unwatched_brokers.push_back(arena, {port.broker, arena.copy(port.address), 0});
-  // The search for the next leader can take a while, so the page does not wait for its result.
-  if (current_at_ && report.at.mono - *current_at_ > stuck_after_ns) {
+  if (!findings.trouble.empty()) {
     report.leader_id = no_node;
-    report.problems.push_back(
-        arena, arena.copy("this command gets no records from a leader" + (trouble_.empty() ? "" : ". " + trouble_)));
+    report.problems.push_back(arena, arena.copy(findings.trouble));
   }
   return snapshot;
 }

@@ -35,8 +35,7 @@ class WatchedCluster {
   bool has_caught_up();
   // With `is_final`, the batches that wait for their successors are judged too.
   Findings findings(bool is_final = false);
-  // The report names the brokers in `crashes` that cannot be reached.
-  Snapshot snapshot(const Crashes& crashes);
+  Snapshot snapshot(const Findings& findings);
   std::vector<LogEvent> events();
   void complete(core::Survey& survey);
 
@@ -52,7 +51,7 @@ class WatchedCluster {
   std::unique_ptr<JudgedLog> log_;
   bool follows_brokers_ = false;  // the ledger has the brokers of the image
   Time arrival_ = started_;       // of the last batches
-  std::optional<MonoTime> current_at_;
+  std::optional<Time> current_at_;
   std::optional<QuorumView> view_;
   std::string trouble_;  // why no leader answers
   core::TopicRules topic_rules_;

@@ -28,6 +28,9 @@ void LogFetcher::check_code(ErrorCode code) const {
            shown_cluster_id(cluster_id.value_or("")));
   if (code == ErrorCode::cluster_authorization_failed)
     throw Stop(exit_failed, "expected the right CLUSTER_ACTION on the cluster, found CLUSTER_AUTHORIZATION_FAILED");
+  if (code == ErrorCode::unknown_server_error)
+    throw Stop(exit_unavailable, "the leader answered {}, as Hayward's does without the right CLUSTER_ACTION",
+               name(code));
   if (code != ErrorCode::none) throw Stop(exit_unavailable, "the leader answered {}", name(code));
 }
 

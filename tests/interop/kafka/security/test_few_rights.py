@@ -146,6 +146,14 @@ def test_a_transfer_needs_the_right_to_alter_the_cluster(cluster):
     wait_until(lambda: f"the request is denied, not {error()}", lambda: error() == CLUSTER_AUTHORIZATION_FAILED, 60)
 
 
+def test_watch_names_the_right_that_it_lacks(cluster):
+    node = cluster.hayward(settings=OPEN_UNTIL_ACL)
+    register_broker((node.host, node.port))
+    allow_only(node, CLUSTER, "kafka-cluster", "User:ANONYMOUS", DESCRIBE)
+    eventually(node, ("quorum", "replication", "--json"), 0, '"cluster":""')
+    run_until(4, "CLUSTER_ACTION", "watch", "--controller", node.bootstrap, "--timeout-ms", 300)
+
+
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT])
 def test_a_signal_removes_the_copy_of_the_log(cluster, tmp_path, number):
     """The leader refuses each fetch, so the command is still trying when the signal comes."""

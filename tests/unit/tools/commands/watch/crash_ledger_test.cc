@@ -40,7 +40,7 @@ class Ledger : public ImageTest {
   }
   void note(const auto& record) {
     apply(record);
-    ledger_.follow(image_.cluster(), node(1), {next_, now_.wall_ms}, now_);
+    ledger_.follow(image_.cluster(), node(1), {next_, now_.wall_ms}, by_java_, now_);
   }
   void change_state(std::int8_t fenced, std::int8_t stops = 0) {
     records::BrokerRegistrationChangeRecord record;
@@ -58,6 +58,7 @@ class Ledger : public ImageTest {
 
   Time now_{MonoTime{ms_to_ns(1000)}, 1000};
   Epoch epoch_{1};
+  bool by_java_ = true;
   CrashLedger ledger_;
   std::vector<std::string> orders_;
 };
@@ -95,7 +96,15 @@ TEST_F(Ledger, AShutdownIsNoCrashEvenIfThePortIsFaster) {
   change_state(0, 1);
   pass(1000);
   close_port();
+  pass(300);
   EXPECT_EQ(fence(), PortState::shutting_down);
+}
+
+TEST_F(Ledger, HaywardsControllerFencesACrashedBrokerAtOnce) {
+  by_java_ = false;
+  close_port();
+  now_.mono = now_.mono + ms_to_ns(45);
+  EXPECT_EQ(fence(), PortState::closed);
 }
 
 TEST_F(Ledger, ADeadMachineIsSilent) {
@@ -142,6 +151,7 @@ TEST_F(Ledger, WithoutALeaderNobodyCanBeFenced) {
   epoch_ = Epoch{2};
   pass(9000);
   EXPECT_EQ(fence(), PortState::closed);
+  EXPECT_TRUE(crashes().last_fences.back().spans_failover);
   EXPECT_EQ(crashes().went_on, 0u);
 }
 
@@ -149,6 +159,7 @@ TEST_F(Ledger, ARecordThatArrivesLateHasNoTime) {
   close_port();
   pass(60'000, false);
   EXPECT_EQ(fence(), PortState::unknown);
+  EXPECT_TRUE(summary_of({"", {}, crashes()}).front().contains("For 1 fence, the port is not known."));
 }
 
 TEST_F(Ledger, OnlyTheLastFencesAreKept) {

@@ -316,6 +316,34 @@ TEST_F(Judging, HaywardsSlicesAreJudgedUntilAnotherRecordComesBetween) {
   expect(500, Reason::slices, 200);
 }
 
+TEST_F(Judging, AnElectionAfterASmallUnfenceIsNoPartOfIt) {
+  let_hayward_lead();
+  write({fence(1), fence(2)});
+  create(2, {1, 2}, {1}, none);
+  write({unfence(2)});
+  write({changed(0, 2, {{2}})});
+  expect(0);
+}
+
+TEST_F(Judging, TheSlicesOfARegistrationAreNoPartOfTheUnfenceBeforeThem) {
+  let_hayward_lead();
+  enable_elr();
+  write({fence(1), fence(2)});
+  Records partitions, slices;
+  for (std::int32_t i = 0; i < 600; ++i) {
+    auto offline = placed(i, {1, 2}, {}, none);
+    offline.eligible_leader_replicas = ids({1});
+    partitions.push_back(frame(offline));
+    slices.push_back(changed(i, same, {}, Ids{}));
+  }
+  write(partitions);
+  write({unfence(2)});
+  write(slices);
+  write({frame(broker(1, next_.value, true))});
+  expect(0);
+  EXPECT_EQ(decisions_.other_changes, 600u);
+}
+
 TEST_F(Judging, ANoOpDoesNotEndHaywardsSlicesButTwoDo) {
   let_hayward_lead();
   create(1000, {1, 2}, {1, 2}, 1);
