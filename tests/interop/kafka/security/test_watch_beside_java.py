@@ -24,7 +24,8 @@ def test_it_reports_a_crash_and_leaves_no_trace(cluster, jvm, tmp_path):
     survivor, victim = brokers = [cluster.broker(quorum, node, start=False, settings={**BROKER, **secured}).start() for node in (1, 2)]
     for broker in brokers:
         broker.wait_running()
-    jvm.tool("topics", "--bootstrap-server", survivor.bootstrap, "--create", "--topic", "orders", "--replica-assignment", "2:1,1:2,2")
+    for topic, replicas in ("orders", "2:1,1:2"), ("single", "2"):
+        jvm.tool("topics", "--bootstrap-server", survivor.bootstrap, "--create", "--topic", topic, "--replica-assignment", replicas)
     config = certificates.client_file(tmp_path / "client.properties", authority.sign("watcher"), authority.trust)
     access = "--controller", quorum.bootstrap, "--command-config", config
     run_until(4, "DESCRIBE", "watch", *access, "--timeout-ms", 1000)
@@ -37,7 +38,7 @@ def test_it_reports_a_crash_and_leaves_no_trace(cluster, jvm, tmp_path):
     watch = Watch(cluster.folder, command_line=["env", *variables, "bash", "-c", "exec " + STEPS["watch"]])
     cluster.started.append(watch)
     watch.begin().wait_for("report.json", lambda report: report["crashes"]["watched"] == 2)
-    assert [topic["name"] for topic in json.loads(watch.get("topics.json"))["topics"]] == ["orders"]
+    assert [topic["name"] for topic in json.loads(watch.get("topics.json"))["topics"]] == ["orders", "single"]
 
     leader = quorum.leader()
     leader.stop()
