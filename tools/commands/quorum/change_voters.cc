@@ -17,6 +17,11 @@
 namespace hayward::tools {
 namespace {
 
+// A busy leader may not have told its id in time. It accepts a request without one, but not one with an empty id.
+std::optional<std::string_view> cluster_id_of(const Leader& leader) {
+  return leader.told_cluster_id ? std::optional<std::string_view>(leader.view.cluster_id) : std::nullopt;
+}
+
 // Long enough for an election: if the leader removes itself, the change is visible only after a new leader is elected.
 constexpr auto visible_within = std::chrono::seconds(10);
 
@@ -102,7 +107,7 @@ const Leader& wait_for_observer(Quorum& quorum, const core::Voter& voter, Wait& 
 messages::AddRaftVoterRequest request_to_add(const core::Voter& voter, const Leader& leader, int timeout_ms,
                                              Arena& arena) {
   messages::AddRaftVoterRequest request;
-  request.cluster_id = leader.view.cluster_id;
+  request.cluster_id = cluster_id_of(leader);
   request.timeout_ms = timeout_ms;
   request.voter_id = voter.id;
   request.voter_directory_id = voter.directory;
@@ -174,7 +179,7 @@ QuorumView remove_voter(const ChangeOptions& options, NodeId id, std::optional<D
   }
   if (options.dry_run) return leader.view;
   messages::RemoveRaftVoterRequest request;
-  request.cluster_id = leader.view.cluster_id;
+  request.cluster_id = cluster_id_of(leader);
   request.voter_id = id;
   request.voter_directory_id = matching[0];
   const auto answer = quorum.ask<messages::RemoveRaftVoterResponse>(request, 0);
