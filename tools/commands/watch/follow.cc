@@ -38,7 +38,7 @@ class Follower {
         if (stop.exit_code == exit_refused) throw;
         client_.reset();
         quorum_.forget_leader();
-        cluster_.note_trouble(stop.what());
+        cluster_.note_trouble(without_secrets(stop.what()));
         if (std::exchange(last_problem, stop.what()) != stop.what()) report_error(0, "trying again: " + last_problem);
         std::this_thread::sleep_for(between_searches);
       }

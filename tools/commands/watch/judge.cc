@@ -86,6 +86,13 @@ struct Mismatch {
     const core::Cluster& cluster = image.cluster();
     const bool may_be_kafka_3 = !image.features().metadata_version().value_or(core::minimum_metadata_version).elr();
     if (operation.cause == Cause::registration && operation.changes.empty() && may_be_kafka_3) return Reason::restarted;
+    // Java's controller lets such a broker back into an ISR, and later operations then find it there.
+    const auto is_back_while_stopping = [&](NodeId node) {
+      const core::BrokerRegistration* member = cluster.broker(node);
+      if (member == nullptr || !member->in_controlled_shutdown) return false;
+      return node == broker() ? operation.cause == Cause::unfence : !member->fenced;
+    };
+    if (std::ranges::any_of(written.isr(), is_back_while_stopping)) return Reason::stopping;
     const bool is_clean = written.in_isr(written.leader) &&
                           (before.in_isr(written.leader) || before.in_elr(written.leader)) &&
                           written.in_isr(broker()) == decided.in_isr(broker());
@@ -103,7 +110,6 @@ struct Mismatch {
     };
     if (!before.has_leader() && std::ranges::any_of(before.replicas(), is_emptied)) return Reason::new_disk;
     if (operation.cause != Cause::unfence) return std::nullopt;
-    if (written.leader == broker() && cluster.broker(broker())->in_controlled_shutdown) return Reason::stopping;
     if (written.leader == broker() && !operation.failed_directories.empty()) return Reason::failed_directory;
     if (!before.is_replica(broker()) && image.topics().leaderless().size() > usual_limits.partitions_per_slice)
       return Reason::many_offline;

@@ -28,7 +28,7 @@ constexpr auto reasons = std::to_array<Words>({
     {"unexplained", "no reason is known. Please report this, with a backup of the log if you can"},
     {"restarted", "a restarted broker may have lost records, so Hayward takes it out of its ISRs, as Kafka 4 does"},
     {"demoted", "Java ignores the mark hayward.demote"},
-    {"stopping", "Hayward elects no broker that has begun to shut down"},
+    {"stopping", "a broker has returned during its shutdown, and Hayward neither elects it nor keeps it in an ISR"},
     {"failed_directory", "Hayward elects no replica in a directory that the same heartbeat reports as failed"},
     {"new_disk", "Hayward elects a replica that has lost its disk only if no other replica can have records"},
     {"reassignment", "Hayward would already have ended this reassignment, because its new replicas were in sync"},

@@ -242,6 +242,9 @@ TEST_F(Judging, JavaElectsABrokerThatHasBegunToShutDown) {
   write({shut_down(1), changed(0, none), fence(1)});
   write({unfence(1), changed(0, 1)});
   expect(1, Reason::stopping, 1);
+  create(1, {1, 2, 3}, {1, 2, 3}, 3);
+  write({changed(1, same, {{1, 3}}), fence(2)});
+  expect(1, Reason::stopping, 2);
 }
 
 TEST_F(Judging, JavaElectsAReplicaInADirectoryThatHasJustFailed) {
