@@ -16,7 +16,7 @@ from tools import reference
 COMMANDS = {
     "status": "", "status --fail-if-offline": "", "quorum status": "", "quorum replication": "", "quorum may-stop": "1",
     "quorum add": "--id 7 --directory-id anotherClusterAAAAAAAQ --endpoint CONTROLLER://127.0.0.1:1", "quorum remove": "1",
-    "quorum transfer": "", "explain": "orders", "history": "", "backup": "copy", "backup --follow": "copy", "load": "",
+    "quorum transfer": "", "explain": "orders", "history": "", "backup": "copy", "backup --follow": "copy", "load": "", "watch": "",
     "replicas status": "", "replicas drain": "1", "replicas fill": "1", "replicas racks": "", "replicas factor": "orders 2",
     "replicas demote": "1", "replicas restore": "1", "replicas cancel": "", "replicas elect": "",
 }

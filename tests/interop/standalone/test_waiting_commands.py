@@ -17,7 +17,7 @@ from tools import reference
 OF_BROKERS = ("status", "status --json", "drain 1", "fill 1", "racks", "factor orders 2", "demote 1", "restore 1", "elect", "cancel")
 OF_CONTROLLERS = ("status", "status --json", "status --watch", "status --fail-if-offline", "quorum status", "quorum replication",
                   "quorum may-stop 1", "quorum remove 1", "quorum transfer 1", "explain orders", "history", "backup copy",
-                  "backup followed --follow", "load --phases register",
+                  "backup followed --follow", "load --phases register", "watch",
                   f"quorum add --id 7 --directory-id {CLUSTER_ID[:-1]}Q --endpoint CONTROLLER://127.0.0.1:1")
 
 

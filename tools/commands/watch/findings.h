@@ -1,11 +1,10 @@
 // What `hayward watch` has found. All of it has a bounded size, because the command runs for weeks.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
-#include <functional>
+#include <numeric>
 #include <optional>
 #include <string>
 #include <utility>
@@ -22,7 +21,7 @@ struct Counts {
 
   std::uint64_t& operator[](Kind kind) { return numbers[std::to_underlying(kind)]; }
   std::uint64_t operator[](Kind kind) const { return numbers[std::to_underlying(kind)]; }
-  std::uint64_t sum() const { return std::ranges::fold_left(numbers, std::uint64_t{0}, std::plus()); }
+  std::uint64_t sum() const { return std::reduce(numbers.begin(), numbers.end()); }
 };
 
 struct Stamp {

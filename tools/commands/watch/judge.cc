@@ -212,7 +212,9 @@ Change::Change(const core::Topics& topics, const Frame& record) : frame(&record)
 }
 
 void sort_by_partition(std::vector<Change>& changes) {
-  std::ranges::stable_sort(changes, std::less(), &Change::before);
+  std::ranges::sort(changes, [](const Change& a, const Change& b) {
+    return a.before != b.before ? std::less()(a.before, b.before) : a.frame < b.frame;
+  });
 }
 
 bool needs_slices(const Image& image, const Operation& operation) {

@@ -210,7 +210,7 @@ std::size_t JudgedLog::judge_changes_after(Operation operation, std::size_t from
   if (report && report->broker_id == operation.brokers.front().id && !report->log_dirs.empty()) {
     operation.failed_directories = metadata.image.cluster().broker(report->broker_id)->log_dirs;
     std::erase_if(operation.failed_directories,
-                  [&](DirectoryId directory) { return std::ranges::contains(report->log_dirs, directory); });
+                  [&](DirectoryId directory) { return std::ranges::count(report->log_dirs, directory) > 0; });
   }
   judge(metadata.image, operation, decisions_);
   return end;

@@ -102,6 +102,7 @@ std::string decision_summary(const Decisions& decisions, std::string_view who) {
 
 std::string reach_summary(const Crashes& crashes) {
   std::vector<NodeId> ids;
+  ids.reserve(crashes.unreachable.size());
   for (const BrokerPort& port : crashes.unreachable) ids.push_back(port.broker);
   return fmt::format(
       "The command watches the ports of {}{}. It cannot see the brokers' own connections, so the controller's real "

@@ -52,7 +52,7 @@ def try_everything(nodes, inside, home, outcomes):
     for variables in ({}, {"HAYWARD_CONTROLLER": ADDRESSES, "HAYWARD_BOOTSTRAP_SERVER": "127.0.0.1:9092"}):
         for command in all_commands():
             name, done = " ".join(command[1:]), None
-            waits = name == "pause"
+            waits = name in ("pause", "watch")
             if name.startswith("replicas ") and "replicas status" not in outcomes:  # without a broker, they only wait for one
                 continue
             options = {"cwd": home, "env": {"PATH": os.environ["PATH"], "HOME": home, "TMPDIR": home, **variables}}
