@@ -25,7 +25,7 @@ constexpr auto ports = std::to_array<Words>({
     {"unknown", "its port was not watched, or the record arrived late"},
 });
 constexpr auto reasons = std::to_array<Words>({
-    {"unexplained", "no reason is known. Please report this, with a backup of the log if you can"},
+    {"unexplained", "no reason is known. Please report these lines"},
     {"restarted", "a restarted broker may have lost records, so Hayward takes it out of its ISRs, as Kafka 4 does"},
     {"demoted", "Java ignores the mark hayward.demote"},
     {"stopping", "a broker has returned during its shutdown, and Hayward neither elects it nor keeps it in an ISR"},

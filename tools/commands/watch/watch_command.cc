@@ -12,8 +12,8 @@ constexpr const char* watch_footer =
     R"(The command changes nothing. It needs the rights DESCRIBE and CLUSTER_ACTION on the cluster. It serves the status page
 on 127.0.0.1, keeps an idle connection to each broker, and compares the controller's decisions in each fence, return and
 shutdown with Hayward's. SIGINT or SIGTERM prints the report. With --from, it judges only the decisions, and then ends.
-Exit codes: 0 each difference has a reason; 1 one has none, or a right is missing; 2 wrong arguments; 3 the log is
-damaged, or a leader has another history; 4 no leader answers, at the start or at the end.)";
+Exit codes: 0 each difference has a reason; 1 one has none; 2 wrong arguments; 3 the log is damaged, or a leader has
+another history; 4 no leader answers, at the start or at the end. A missing right at the start gives 1 or 4.)";
 
 struct WatchArguments {
   LogSource source;
