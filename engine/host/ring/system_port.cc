@@ -78,11 +78,7 @@ std::int8_t SystemPort::peer_window_scale(Fd fd) {
   return static_cast<std::int8_t>(info.tcpi_snd_wscale);
 }
 
-std::int64_t SystemPort::now_ns() const {
-  timespec now{};
-  clock_gettime(CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1'000'000'000 + now.tv_nsec;
-}
+std::int64_t SystemPort::now_ns() const { return system_mono_ns(); }
 
 std::int64_t SystemPort::wall_ms() const { return system_wall_ms(); }
 

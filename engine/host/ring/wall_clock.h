@@ -15,4 +15,11 @@ inline std::int64_t system_wall_ms() {
   return now.tv_sec * 1000 + now.tv_nsec / 1'000'000;
 }
 
+// The clock of Port::now_ns(), for threads that have no port.
+inline std::int64_t system_mono_ns() {
+  timespec now{};
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1'000'000'000 + now.tv_nsec;
+}
+
 }  // namespace hayward::ring

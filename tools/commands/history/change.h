@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "tools/lib/base/stamp.h"
 #include "tools/lib/log_copy/copy.h"
 
 namespace hayward::tools::history {
@@ -87,12 +88,6 @@ inline bool exists(const Value& value) { return !std::holds_alternative<std::mon
 Value read(const recovery::Metadata& metadata, const Item& item);
 // A secret is wrapped here, so that no printer can show it.
 Value config_value(const ConfigItem& item, std::string_view text);
-
-// A place in the log. The time is that of the leader's clock.
-struct Stamp {
-  Offset offset = no_offset;
-  std::int64_t time_ms = 0;
-};
 
 struct Change {
   Stamp at;  // a net difference has no place

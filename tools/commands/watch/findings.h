@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "engine/core/types.h"
+#include "tools/lib/base/stamp.h"
 
 namespace hayward::tools::watch {
 
@@ -22,11 +23,6 @@ struct Counts {
   std::uint64_t& operator[](Kind kind) { return numbers[std::to_underlying(kind)]; }
   std::uint64_t operator[](Kind kind) const { return numbers[std::to_underlying(kind)]; }
   std::uint64_t sum() const { return std::reduce(numbers.begin(), numbers.end()); }
-};
-
-struct Stamp {
-  Offset offset = no_offset;
-  std::int64_t time_ms = 0;
 };
 
 // --- decisions

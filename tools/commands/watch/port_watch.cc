@@ -1,7 +1,6 @@
 // See port_watch.h.
 #include "tools/commands/watch/port_watch.h"
 
-#include <chrono>
 #include <future>
 
 #include "engine/host/driver/watch_connections.h"
@@ -47,10 +46,7 @@ void keep_connections(ring::Port& port, PortWatch& watch, const std::stop_token&
 
 }  // namespace
 
-Time time_now() {
-  const auto mono = std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch());
-  return {MonoTime{mono.count()}, ring::system_wall_ms()};
-}
+Time time_now() { return {MonoTime{ring::system_mono_ns()}, ring::system_wall_ms()}; }
 
 PortWatch::PortWatch() {
   std::promise<std::string> problem;

@@ -1,7 +1,6 @@
 // See monitor.h.
 #include "tools/server/monitor/monitor.h"
 
-#include <chrono>
 #include <utility>
 
 #include "engine/host/ring/wall_clock.h"
@@ -14,12 +13,6 @@
 
 namespace hayward::tools {
 namespace {
-
-// Returns the time of the same clock that the ring uses.
-std::int64_t mono_ns() {
-  const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::nanoseconds>(now).count();
-}
 
 void add_limits(const net::LimitLog& limits, MetricsText& text) {
   text.family("hayward_limit_reached_total", "counter",
@@ -75,14 +68,15 @@ std::expected<void, std::string> Monitor::start(const std::optional<HttpSettings
   source_ = std::move(source);
   wake_ = [&port] { port.wake(); };
   snapshot_ = make_snapshot();
-  auto server = HttpServer::start(
-      listener,
-      {.get = [this](std::string_view path) { return get(path); },
-       .tick = [this] { tick(); },
-       .reached = [this](core::Limit limit,
-                         const core::ClientAddress& client) { facts_.limit_log->reached(limit, mono_ns(), client); },
-       .query = [this](const HttpQuery& asked) { return query(asked); },
-       .route = [this](const char* path) { return route_of(path, only_metrics_); }});
+  auto server =
+      HttpServer::start(listener, {.get = [this](std::string_view path) { return get(path); },
+                                   .tick = [this] { tick(); },
+                                   .reached =
+                                       [this](core::Limit limit, const core::ClientAddress& client) {
+                                         facts_.limit_log->reached(limit, ring::system_mono_ns(), client);
+                                       },
+                                   .query = [this](const HttpQuery& asked) { return query(asked); },
+                                   .route = [this](const char* path) { return route_of(path, only_metrics_); }});
   if (!server) return std::unexpected(server.error());
   server_ = std::move(*server);
   return {};
@@ -103,10 +97,10 @@ std::shared_ptr<const Snapshot> Monitor::make_snapshot() {
 void Monitor::tick() {
   while (snapshots_.pop(snapshot_)) {
   }
-  history_.update(mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end_offset.value);
-  surveys_.update(mono_ns());
+  history_.update(ring::system_mono_ns(), ring::system_wall_ms(), snapshot_->report.log_end_offset.value);
+  surveys_.update(ring::system_mono_ns());
   if (!wanted_.exchange(true)) wake_();
-  if (!facts_.show_in_jvm || mono_ns() - snapshot_->report.at.mono.ns > stuck_after_ns) return;
+  if (!facts_.show_in_jvm || ring::system_mono_ns() - snapshot_->report.at.mono.ns > stuck_after_ns) return;
   MetricsText text;
   add_kafka_metrics(status_now(), text);
   facts_.show_in_jvm(text.take());
@@ -120,7 +114,7 @@ Status Monitor::status_now() const {
           .quorum = snapshot_->quorum ? &*snapshot_->quorum : nullptr,
           .events = {},
           .why_hidden = facts_.disclosure.why_hidden,
-          .now_ns = mono_ns(),
+          .now_ns = ring::system_mono_ns(),
           .now_wall_ms = ring::system_wall_ms()};
 }
 
@@ -150,7 +144,7 @@ HttpAnswer Monitor::query(const HttpQuery& query) {
   const auto ticket = surveys_.ask(std::move(**page), query.client);
   if (ticket == nullptr) return [] { return json_error(503, "Too many views are being made. Try again in a moment."); };
   return [this, ticket] {
-    surveys_.update(mono_ns());
+    surveys_.update(ring::system_mono_ns());
     return ticket->response;
   };
 }
