@@ -105,3 +105,23 @@ class RelayedQuorum(Quorum):
 
     def close(self):
         shut(*self.relays.values())
+
+
+class LossyQuorum(RelayedQuorum):
+    """A request for which is_lost() is true does not arrive, and ends its connection."""
+
+    def is_lost(self, request):
+        raise NotImplementedError
+
+    def relay(self, client, port):
+        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)) as server:
+            threading.Thread(target=copy, args=(server, client), daemon=True).start()
+            try:
+                while True:
+                    size = wire.receive(client, 4)
+                    request = wire.receive(client, int.from_bytes(size, "big"))
+                    if self.is_lost(request):
+                        break
+                    server.sendall(size + request)
+            finally:
+                shut(client, server)

@@ -1,34 +1,21 @@
 """If another voter wins the election of a transfer, `hayward quorum transfer` tries again, but not for ever."""
-import contextlib
-import socket
 import threading
 
 import pytest
 
-from tests.harness import wire
 from tests.harness.processes import wait_until
 from tests.harness.recovery_guide import hayward
-from tests.harness.relay import RelayedQuorum, copy, sender, shut
+from tests.harness.relay import LossyQuorum, sender
 
 VOTE = 52
 
 
-class QuorumWithLostVotes(RelayedQuorum):
+class QuorumWithLostVotes(LossyQuorum):
     """The Vote requests of the node `unheard` do not arrive."""
     unheard = None
 
-    def relay(self, client, port):
-        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)) as server:
-            threading.Thread(target=copy, args=(server, client), daemon=True).start()
-            try:
-                while True:
-                    size = wire.receive(client, 4)
-                    request = wire.receive(client, int.from_bytes(size, "big"))
-                    if int.from_bytes(request[:2], "big") == VOTE and sender(request) == self.unheard:
-                        break
-                    server.sendall(size + request)
-            finally:
-                shut(client, server)
+    def is_lost(self, request):
+        return int.from_bytes(request[:2], "big") == VOTE and sender(request) == self.unheard
 
 
 @pytest.fixture
