@@ -2,7 +2,7 @@
 # tests/tidy checks that the includes follow this order:
 #   schemas <- engine (base <- core <- host/driver) <- {log, net} <- {tools, tests, bench}
 cmake_minimum_required(VERSION 3.25)
-project(hayward VERSION 0.4.1 LANGUAGES CXX)
+project(hayward VERSION 0.5.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -2,7 +2,7 @@
 """Builds the files of a release: the archive, its symbols and the image for this machine and for arm64, the Debian package for this
 machine, and their checksums in SHA256SUMS.
 
-    packaging/build_release.py v0.4.1 [--output FOLDER]
+    packaging/build_release.py v0.5.0 [--output FOLDER]
 """
 import argparse
 import hashlib

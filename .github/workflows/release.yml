@@ -1,4 +1,4 @@
-# Makes a draft release from a tag such as v0.4.1. See docs/internals/releasing.md.
+# Makes a draft release from a tag such as v0.5.0. See docs/internals/releasing.md.
 name: Release
 
 on:

@@ -62,7 +62,7 @@ spec:
             matchLabels: {app: hayward}
       containers:
         - name: hayward
-          image: registry.example/hayward:0.4.1
+          image: registry.example/hayward:0.5.0
           env:
             - {name: CLUSTER_ID, value: mBgXk1xQQ0y7bLhVZ3c9Aw}  # `hayward random-uuid` makes one
             - name: KAFKA_NODE_ID
@@ -145,7 +145,7 @@ spec:
                   matchLabels: {app: hayward}
       containers:
         - name: backup
-          image: registry.example/hayward:0.4.1
+          image: registry.example/hayward:0.5.0
           command: [hayward, backup, /var/lib/kafka/data/backup, --follow, --http-listener, "0.0.0.0:9404"]
           env:
             - name: HAYWARD_CONTROLLER
