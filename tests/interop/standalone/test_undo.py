@@ -147,9 +147,9 @@ def test_the_script_asks_the_controller_whether_everyone_is_allowed(cluster, val
     assert outcome(*undo) == (0 if commands else 1, commands)
     assert len(succeed(*undo, "--allow-everyone", "false")["commands"]) == 2
     from_files = (*undo[:-2], "--from", node.data)
-    told = succeed(*from_files)
-    assert len(told["commands"]) == 2 and "add --allow-everyone true" in str(told["warnings"]), "a script for 0.2.0 gets its commands"
-    assert outcome(*from_files, "--allow-everyone", "true") == (1, 0)
+    assert outcome(*from_files) == outcome(*from_files, "--allow-everyone", "true") == (1, 0), "the files do not show the setting"
+    assert "add --allow-everyone false" in hayward(*from_files).stdout
+    assert outcome(*from_files, "--allow-everyone", "false") == (0, 2)
 
 
 def test_a_time_from_any_output_finds_its_change(cluster):

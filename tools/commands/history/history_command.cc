@@ -106,8 +106,7 @@ int run_history(HistoryArguments& arguments) {
   const recovery::Copy copy = read_logs(arguments);
   const std::int64_t now_ms = ring::system_wall_ms();
   question.clock_lead_ms = copy.time_ms > now_ms ? copy.time_ms - now_ms : 0;  // an old record proves nothing
-  question.may_allow_everyone = arguments.allow_everyone == "true";
-  question.assumes_denial = !arguments.allow_everyone;
+  question.may_allow_everyone = arguments.allow_everyone != "false";
   std::optional<history::RunningQuorum> quorum;
   if (arguments.undo && arguments.source.temporary != nullptr) {
     auto& target = quorum.emplace(arguments.source.options, *arguments.source.temporary, copy.cluster_id);
@@ -201,7 +200,7 @@ void add_history(CLI::App& app) {
       ->needs("--undo");
   add_optional(*command, "--allow-everyone", arguments->allow_everyone,
                "the value of allow.everyone.if.no.acl.found on the nodes;\n"
-               "default: the controller's, or false with --from alone")
+               "default: the controller's, or true with --from alone")
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case))
       ->needs("--undo");
   arguments->source.add_flags(*command);

@@ -25,7 +25,6 @@ struct Question {
   ToolAccess tools{};
   bool is_live = false;            // the copy was just fetched from a leader, which may have older records
   bool may_allow_everyone = true;  // see OrderRules
-  bool assumes_denial = false;     // if it is false, the user has not said so
   bool accepts_data_loss = false;
   std::int64_t clock_lead_ms = 0;  // how far the leader's clock is known to be ahead of this machine's, or behind it
   std::function<BrokerDefaults(const core::Image&)> broker_defaults = [](const core::Image&) {

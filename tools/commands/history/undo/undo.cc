@@ -90,12 +90,6 @@ std::vector<std::string> UndoPlan::warnings(const core::Image& present) {
   return lines;
 }
 
-bool UndoPlan::depends_on_allow_everyone(const core::Image& present) const {
-  std::vector<Restoration> tried = items;
-  order_acls(present, tried, {true, [](const Group&) { return ""; }});
-  return !std::ranges::equal(tried, items, {}, &Restoration::state, &Restoration::state);
-}
-
 void Undo::add(const Change& change) {
   if (const auto* topic = std::get_if<TopicItem>(&change.item)) forget_configs(topic->topic);
   const bool is_chosen = filter_.passes(change);

@@ -28,8 +28,6 @@ struct UndoPlan {
   // Each line has its reason.
   void tell_not_undone(const LineSink& sink) const;
   std::vector<std::string> warnings(const core::Image& present);
-  // Whether the order would be another one with allow.everyone.if.no.acl.found.
-  bool depends_on_allow_everyone(const core::Image& present) const;
 };
 
 // Says what is not restored, and why.

@@ -68,10 +68,6 @@ class UndoAnswer final : public Answer {
 
   Lines warnings(const Reach& reach, UndoPlan& plan) const {
     Lines lines = Answer::warnings(reach);
-    if (question_.assumes_denial && !question_.may_allow_everyone && plan.depends_on_allow_everyone(metadata_->image))
-      lines.emplace_back(
-          "The order assumes that allow.everyone.if.no.acl.found is false. If a node sets it, a step can lock somebody "
-          "out, so add --allow-everyone true");
     std::ranges::move(plan.warnings(metadata_->image), std::back_inserter(lines));
     return lines;
   }
