@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from tests.harness.cluster import Cluster
+from tests.harness.imitated_brokers import Brokers
 from tests.harness.processes import CLUSTER_ID, write_properties
 from tests.harness.recovery_guide import kill
 from tests.harness.single_voter import QUIET, create, register_broker, restore
@@ -14,6 +15,16 @@ from tests.harness.single_voter import QUIET, create, register_broker, restore
 def jvm(request):
     """There is no JVM here, so a test that needs Kafka fails until it is moved to ../kafka."""
     return request.getfixturevalue("jvm") if os.environ.get("HAYWARD_TEST_CONTROLLER") == "java" else None
+
+
+@pytest.fixture
+def brokers():
+    with Brokers() as server:
+        yield server
+        server.shutdown()
+
+
+slow_broker = brokers  # a second fixture of the same kind
 
 
 @pytest.fixture(scope="module")

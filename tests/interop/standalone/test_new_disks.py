@@ -2,10 +2,11 @@
 import pytest
 
 from tests.harness import commands, one_step
+from tests.harness.imitated_brokers import register
 from tests.harness.processes import CLUSTER_ID, HAYWARD, Process, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import follow_guide, hayward, kill, log_bytes, lose, script_of
-from tests.harness.single_voter import succeed
+from tests.harness.single_voter import QUIET, create, register_broker, succeed
 
 LOW, HIGH = "BBBBBBBBBBBBBBBBBBBBBA", "ZZZZZZZZZZZZZZZZZZZZZA"
 PATIENT = {"controller.quorum.fetch.timeout.ms": 600000}  # an election after a stall would be a problem in the status
@@ -39,7 +40,7 @@ def test_no_message_warns_against_the_next_step_of_a_recovery(cluster):
     where, copy = ("--controller", quorum.bootstrap), cluster.folder / "backup"
     succeed("backup", copy, *where, "--timeout-ms", 60000)
     lose(*quorum.nodes.values())
-    one_step.recover(quorum, copy)
+    one_step.recover(quorum, copy, " --without-brokers all")
     commands.run_until(4, "start more voters", "quorum", "status", *where, "--timeout-ms", 100)
 
     quorum.start(first.node_id)
@@ -56,14 +57,17 @@ def test_no_message_warns_against_the_next_step_of_a_recovery(cluster):
 
 
 @pytest.mark.parametrize("dynamic", [False, True], ids=["static", "dynamic"])
-def test_the_guide_and_the_command_say_to_recover_every_controller(cluster, dynamic):
+def test_the_guide_and_the_command_say_to_recover_every_controller(cluster, brokers, dynamic):
     quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=dynamic, settings=PATIENT)
     survivor, *lost = quorum.nodes.values()
+    register(quorum.leader(), brokers, [1])
     quorum.wait_caught_up()
     survivor.stop()
     kill(survivor)
     lose(*lost)
     follow_guide(cluster.folder, "Collect the copies", node=survivor)
+    plan = succeed("recover", "-c", survivor.config, "--dry-run", "--without-brokers", 1)
+    brokers.end = plan["copies"][0]["end_offset"]
     for node in quorum.nodes.values():
         assert "Done. Recover every other voter from the same copies" in follow_guide(cluster.folder, "Recover every controller", node=node)
     assert {log_bytes(node.data) for node in quorum.nodes.values()} == {log_bytes(survivor.data / "replaced.1")}
@@ -96,3 +100,21 @@ def test_a_container_that_has_formatted_itself_and_caught_up_needs_nothing(clust
     assert commands.run_until(0, "3 of 3 up to date", "quorum", "status", "--controller", quorum.bootstrap).stderr == ""
     status = commands.run_until(0, "metadata:  version", "status", "--controller", lost.bootstrap).stdout
     assert "PROBLEM" not in status and "WARNING" not in status
+
+
+def test_a_container_that_has_lost_its_volume_waits_for_the_voter_with_the_newest_records(cluster):
+    quorum = Quorum(cluster, None, ["hayward"] * 3, settings=QUIET)
+    register_broker(*quorum.addresses)
+    quorum.wait_caught_up()
+    survivor = quorum.leader()
+    behind, lost = (node for node in quorum.nodes.values() if node is not survivor)
+    kill(behind)
+    create(quorum.leader(), "newest")
+    kill(survivor)
+    lose(lost)
+    container = Container(cluster, lost).start()
+    behind.start()
+    container.wait_for_log(f"controller {survivor.node_id} may have more records than controller {behind.node_id}")
+    survivor.start()
+    commands.run_until(0, "3 of 3 up to date", "quorum", "status", "--controller", quorum.bootstrap)
+    wait_until("all voters have the topic", lambda: all(b"newest" in log_bytes(node.data) for node in quorum.nodes.values()), 60)

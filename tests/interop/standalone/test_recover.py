@@ -173,7 +173,8 @@ def test_each_voter_without_a_copy_is_named(cluster):
     kill(first, second, third)
 
     def warning(*voters):
-        plan = succeed("recover", "-c", first.config, "--dry-run", "--accept-torn-end", "--from", *(voter.data for voter in voters))
+        plan = succeed("recover", "-c", first.config, "--dry-run", "--accept-torn-end", "--without-brokers", "all",
+                       "--from", *(voter.data for voter in voters))
         return "".join(text for text in plan["warnings"] if "no copy" in text)
     assert warning(first) == "There is no copy from the voters 3002,3003. They must never start on their old logs."
     assert warning(first, second) == "There is no copy from voter 3003. It must never start on its old log."

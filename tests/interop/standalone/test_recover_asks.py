@@ -1,53 +1,17 @@
 """What `hayward recover` makes of the brokers' answers, of folders, and of a copy with two histories. The brokers are imitations."""
 import shutil
-import socketserver
 import struct
-import threading
 
 import pytest
 
-from tests.harness import model_brokers, one_step, wire
+from tests.harness import one_step
+from tests.harness.imitated_brokers import REBOOTSTRAP_REQUIRED, register
 from tests.harness.processes import CLUSTER_ID, wait_until, write_properties
 from tests.harness.quorum import Quorum
 from tests.harness.recovery_guide import contents, flip_bit, follow_guide, hayward, kill, log_bytes, lose
-from tests.harness.single_voter import QUIET, create, refuse, register_broker, succeed
+from tests.harness.single_voter import QUIET, SNAPSHOTS, create, end_of, refuse, register_broker, snapshots, succeed
 
 SEGMENT = "__cluster_metadata-0/00000000000000000000.log"
-UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED = 35, 129
-
-
-class Brokers(socketserver.ThreadingTCPServer):
-    """One port for any number of brokers, which answer ApiVersions with the offset before `end`."""
-    daemon_threads, request_queue_size = True, 500
-    end, error, highest_version = 0, 0, 5
-
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), None)
-        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
-
-    def finish_request(self, connection, _):
-        request = wire.receive(connection, struct.unpack(">i", wire.receive(connection, 4))[0])
-        _, version, correlation = struct.unpack_from(">hhi", request)
-        body = struct.pack(">hBiBBBq", self.error, 1, 0, 1, 1, 8, self.end - 1)
-        if version > self.highest_version:
-            body = struct.pack(">hihhh", UNSUPPORTED_VERSION, 1, 18, 0, self.highest_version)
-        connection.sendall(struct.pack(">ii", 4 + len(body), correlation) + body)
-
-
-@pytest.fixture
-def brokers():
-    with Brokers() as server:
-        yield server
-        server.shutdown()
-
-
-slow_broker = brokers  # a second fixture of the same kind
-
-
-def register(node, brokers, ids):
-    for broker in ids:
-        request = model_brokers.registration(broker, CLUSTER_ID, port=brokers.server_address[1])
-        wait_until(node.log, lambda sent=request: (answer := wire.ask(node.port, sent, 30)) and wire.error_after_throttle_time(answer) == 0)
 
 
 def lost_voter(cluster, brokers, count):
@@ -57,6 +21,13 @@ def lost_voter(cluster, brokers, count):
     brokers.end = succeed("backup", backup, "--bootstrap-controller", node.bootstrap)["end_offset"]
     lose(node)
     return node, ("recover", "-c", node.config, "--yes", "--from", backup)
+
+
+def follow(node, server, folder):
+    """Makes the copy of the broker whose id is the name of the folder."""
+    server.end = succeed("backup", folder, "--bootstrap-controller", node.bootstrap)["end_offset"]
+    (folder / "backup.properties").unlink()
+    write_properties(folder / "meta.properties", {"version": 1, "node.id": folder.name, "cluster.id": CLUSTER_ID})
 
 
 def batches_of(data):
@@ -113,49 +84,74 @@ def test_a_restore_is_rehearsed_while_the_quorum_runs(cluster, brokers, tmp_path
     follow_guide(tmp_path, "Rehearse a restore", node=node, code=3)
 
 
-def test_a_history_that_no_broker_has_followed_gets_a_warning(cluster, brokers):
+def test_a_history_that_no_broker_has_followed_is_refused(cluster, brokers, tmp_path):
     node, recover = lost_voter(cluster, brokers, 1)
     succeed(*recover)
     register(node.start().wait_ready(), brokers, (2, 3, 4))
     kill(node)
-    assert "No broker that answers has the last" in str(succeed(*recover, "--dry-run")["warnings"])
+    assert not succeed(*recover, "--dry-run")["warnings"], "the backup shows that this log continues that of the brokers"
+    refuse(tmp_path, "no copy shows that broker 1 or 2 or 3 or 4 has the history", *recover[:-2])
+    assert "this plan loses the right history" in str(succeed(*recover[:-2], "--without-brokers", "all")["warnings"])
+
+
+def test_the_log_of_controllers_that_have_started_empty_does_not_replace_that_of_the_survivor(cluster, brokers, tmp_path):
+    node, _ = lost_voter(cluster, brokers, 1)
+    succeed("recover", "-c", node.config, "--yes", "--from", cluster.folder / "copies")
+    empty = cluster.hayward(name="empty", settings=QUIET)
+    succeed("backup", tmp_path / "of-empty", "--bootstrap-controller", empty.bootstrap)
+    kill(empty)
+    refuse(node.data, "the newest copy has no brokers", "recover", "-c", node.config, "--yes", "--ignore-own-log", "--from", tmp_path / "of-empty")
 
 
 @pytest.mark.parametrize("has_own_history", [False, True], ids=["cut_off", "old_disk"])
-def test_a_broker_that_is_behind_the_others_gets_a_warning_until_its_copy_is_compared(cluster, brokers, slow_broker, tmp_path, has_own_history):
+def test_a_broker_that_is_behind_the_others_stops_the_recovery_until_its_copy_is_compared(cluster, brokers, slow_broker, tmp_path, has_own_history):
     node, copies = cluster.hayward(settings=QUIET), tmp_path / "copies"
-
-    def follow(server, broker):
-        folder = copies / str(broker)
-        server.end = succeed("backup", folder, "--bootstrap-controller", node.bootstrap)["end_offset"]
-        (folder / "backup.properties").unlink()
-        write_properties(folder / "meta.properties", {"version": 1, "node.id": broker, "cluster.id": CLUSTER_ID})
-
     register(node, brokers, [1])
     register(node, slow_broker, [2])
     shutil.copytree(node.data, tmp_path / "image")
     register(node, brokers, [3])
-    follow(slow_broker, 2)
+    follow(node, slow_broker, copies / "2")
     if has_own_history:
         lose(node)
         shutil.copytree(tmp_path / "image", node.data, dirs_exist_ok=True)
         node.start().wait_ready()
-    register(node, brokers, range(4, 10))
-    follow(brokers, 1)
+    register(node, brokers, range(4, 14))
+    follow(node, brokers, copies / "1")
     lose(node)
     recover = ("recover", "-c", node.config, "--ignore-own-log", "--dry-run", "--from")
-    [warning] = succeed(*recover, copies / "1")["warnings"]
-    assert warning.startswith("The brokers 2 are behind the others")
+    refuse(tmp_path, "broker 2 has the history of the newest one", *recover, copies / "1")
+    [warning] = succeed(*recover, copies / "1", "--without-brokers", 2)["warnings"]
+    assert warning.startswith("No copy shows that broker 2 has the history")
     if has_own_history:
         refuse(tmp_path, "#if-brokers-have-followed-the-wrong-controllers", *recover, copies)
+        refuse(tmp_path, "broker 2 has the history of the newest one", *recover, copies / "1", tmp_path / "image")
     else:
         assert succeed(*recover, copies)["warnings"] == []
-        slow_broker.end += 1  # so its copy is outdated
-        assert succeed(*recover, copies)["warnings"] == [warning]
+        slow_broker.end += 4  # so its copy is outdated
+        refuse(tmp_path, "broker 2 has the history of the newest one", *recover, copies)
         slow_broker.end = brokers.end + 10
-        assert "behind the others" not in str(succeed(*recover, copies / "1", "--without-brokers", 2)["warnings"])
+        assert "No copy shows" not in str(succeed(*recover, copies / "1", "--without-brokers", 2)["warnings"])
         slow_broker.end = brokers.end - 3  # it has missed the last commits
         assert succeed(*recover, copies / "1")["warnings"] == []
+
+
+def test_the_copy_of_a_broker_that_ends_before_the_newest_one_begins_is_no_proof(cluster, brokers, slow_broker, tmp_path):
+    node, copies = cluster.hayward(settings={**QUIET, **SNAPSHOTS}), tmp_path / "copies"
+    register(node, brokers, [1])
+    register(node, slow_broker, [2])
+    follow(node, slow_broker, copies / "2")
+    register(node, brokers, range(3, 30))
+    snapshot = wait_until(node.log, lambda: [path for path in snapshots(node) if end_of(path) > slow_broker.end + 5])[-1]
+    follow(node, brokers, copies / "1")
+    shutil.rmtree(copies / "1/__cluster_metadata-0")  # only a snapshot is left of the older records
+    (copies / "1/__cluster_metadata-0").mkdir()
+    shutil.copy(snapshot, copies / "1/__cluster_metadata-0")
+    brokers.end = end_of(snapshot)
+    lose(node)
+    recover = ("recover", "-c", node.config, "--dry-run", "--from", copies)
+    for slow_broker.error in (0, REBOOTSTRAP_REQUIRED):  # it answers, or it does not
+        refuse(tmp_path, "The broker's copy ends before the newest one begins", *recover)
+        assert "this plan loses the right history" in str(succeed(*recover, "--without-brokers", 2)["warnings"])
 
 
 def test_a_folder_stands_for_its_copies(cluster, brokers, tmp_path):

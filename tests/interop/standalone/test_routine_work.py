@@ -27,7 +27,7 @@ def test_a_static_quorum_with_bootstrap_servers_is_recovered_at_a_high_epoch(clu
     copy = one_step.take_copy(cluster.folder, leader)
     lose(*quorum.nodes.values())
 
-    one_step.recover(quorum, copy)
+    one_step.recover(quorum, copy, " --without-brokers all")
     one_step.start_all(quorum)
     expect_health(quorum)
     assert quorum.describe()["epoch"] > 11000

@@ -92,7 +92,7 @@ class Planner {
       if (listings.empty()) brokers.push_back(&entry.second);
     plan_.brokers = ask(plan_, brokers);
     check_forks(metadata.image, comparison_, plan_);
-    check_witnesses(metadata.image, listings, options_.without_brokers, plan_);
+    check_witnesses(metadata.image, comparison_, listings, options_.without_brokers, plan_);
     if (config_.has_broker && listings.empty() && !plan_.quorum_runs)
       check_own_broker(metadata.image, config_, options_.without_brokers, plan_);
     warn_of_other_voters();

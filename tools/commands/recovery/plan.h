@@ -85,7 +85,7 @@ Plan make_plan(const RecoverOptions& options, const config::ServerConfig& config
 // The steps of make_plan() that check what the brokers know (witnesses.cc).
 
 // Refuses, or adds warnings to the plan. `image` is that of the newest copy, and `waived` has ids or "all".
-void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
+void check_witnesses(const core::Image& image, const Comparison& comparison, const std::vector<Listing>& listings,
                      const std::vector<std::string>& waived, Plan& plan);
 
 // The broker of a combined node is stopped, and its copy is outdated if plain Java has run since. So its disks must

@@ -111,7 +111,7 @@ void add_recover(CLI::App& app) {
                       "if only an old copy is left: the files from `hayward list-replicas`, or their folder");
   command
       ->add_option("--without-brokers", options.without_brokers,
-                   "ID,... or all: go on although these brokers are silent or ahead of the copies; this can lose data")
+                   "ID,... or all: go on although the copies do not cover these brokers; this can lose data")
       ->delimiter(',');
   command->add_flag("--ignore-own-log", options.ignore_own_log, "set the log of this node aside without using it");
   command->add_flag("--accept-torn-end", options.accept_torn_end, "use copies whose last batch is incomplete");

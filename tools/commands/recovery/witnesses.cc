@@ -60,40 +60,63 @@ void check_brokers_ahead(const std::vector<std::string>& waived, Plan& plan) {
       loss, furthest->broker.value, fmt::join(ahead, ",")));
 }
 
-// A running broker is normally at the end of the log. Controllers on old or empty disks can have written a longer
-// history of their own. And before a login, a broker does not check that it is the one that was asked for.
-void warn_if_no_broker_has_followed(Plan& plan) {
-  const auto furthest = std::ranges::max_element(plan.brokers, {}, &BrokerAnswer::end);
-  if (furthest == plan.brokers.end() || !furthest->end) return;
-  const std::int64_t gap = plan.newest().end.value - furthest->end.value_or(no_offset).value;
-  if (gap <= records_of_an_election) return;
-  plan.warnings.push_back(fmt::format(
-      "No broker that answers has the last {} of the newest copy. A leader that has lost its majority leaves a few "
-      "such records. But the copy may also be from controllers that have run on old or empty disks, or {} may belong "
-      "to another cluster. If the copy of broker {} is not among the copies, add it to compare them.",
-      counted(static_cast<std::size_t>(gap), "record"), furthest->address, furthest->broker.value));
+// An offset proves no common history: controllers on old or empty disks can have written a longer one of their own.
+// But brokers that follow one leader end at about the same offset. So these are the offsets that count as proof: those
+// directly before the end of a copy, and those around a broker whose own copy was compared.
+std::set<Offset> offsets_in_history(const Comparison& comparison, const Plan& plan) {
+  std::set<Offset> offsets;
+  const auto add = [&](Offset end, std::int64_t beyond) {
+    for (std::int64_t step = -records_of_an_election; step <= beyond; ++step) offsets.insert(Offset{end.value + step});
+  };
+  for (const Copy& copy : plan.copies) {
+    if (std::ranges::count(comparison.too_old, &copy) > 0) continue;
+    if (std::ranges::count(comparison.forks, &copy, &Fork::copy) == 0) add(copy.end, 0);
+    const BrokerAnswer* answer = answer_of(plan, copy.node);
+    if (answer != nullptr && has_comparable_offset(plan, *answer) && answer->end <= copy.end)
+      add(answer->end.value_or(no_offset), records_of_an_election);
+  }
+  return offsets;
 }
 
-// Brokers that follow one leader end at about the same offset. One that is behind may have been cut off. But it may
-// also have the right history, while the others have followed controllers on old disks. Only its copy can tell.
-void warn_of_brokers_behind(Plan& plan) {
-  Offset furthest{0};
-  for (const BrokerAnswer& answer : plan.brokers)
-    if (has_comparable_offset(plan, answer)) furthest = std::max(furthest, answer.end.value_or(furthest));
-  furthest = std::min(furthest, plan.newest().end);
-  BrokerIds behind;
+// Whether there are copies from this node, and none of them could be compared.
+bool has_only_old_copies(const Comparison& comparison, const Plan& plan, NodeId node) {
+  const auto old = std::ranges::count(comparison.too_old, node, &Copy::node);
+  return old > 0 && old == std::ranges::count(plan.copies, node, &Copy::node);
+}
+
+// Such a broker may only have been cut off, but it may also have the right history.
+void check_brokers_behind(const Comparison& comparison, const std::vector<std::string>& waived, Plan& plan) {
+  const std::set<Offset> in_history = offsets_in_history(comparison, plan);
+  BrokerIds behind, unconfirmed;
   for (const BrokerAnswer& answer : plan.brokers) {
-    if (!has_comparable_offset(plan, answer)) continue;
-    const Offset end = answer.end.value_or(furthest);
-    const auto is_its_copy = [&](const Copy& copy) { return copy.node == answer.broker && copy.end >= end; };
-    if (furthest.value - end.value > records_of_an_election && std::ranges::none_of(plan.copies, is_its_copy))
-      behind.push_back(answer.broker.value);
+    const bool is_behind = answer.end ? has_comparable_offset(plan, answer) && *answer.end <= plan.newest().end &&
+                                            !in_history.contains(*answer.end)
+                                      : has_only_old_copies(comparison, plan, answer.broker);
+    if (is_behind) behind.push_back(answer.broker.value);
+    if (is_behind && !is_waived(waived, answer.broker)) unconfirmed.push_back(answer.broker.value);
   }
-  if (!behind.empty())
-    plan.warnings.push_back(fmt::format(
-        "The brokers {} are behind the others, and there is no current copy from them. If controllers have run on old "
-        "or empty disks, these brokers may have the right history, which this plan loses. Add their copies to compare.",
-        fmt::join(behind, ",")));
+  if (behind.empty()) return;
+  const std::string text = fmt::format(
+      "copy shows that broker {} has the history of the newest one. If controllers have run on old or empty disks, "
+      "this plan loses the right history",
+      fmt::join(unconfirmed.empty() ? behind : unconfirmed, " or "));
+  if (unconfirmed.empty()) return plan.warnings.push_back("No " + text + ".");
+  const bool is_too_old = has_only_old_copies(comparison, plan, NodeId{unconfirmed.front()});
+  refuse("no {}. {}. If no controller has, you can add --without-brokers {}", text,
+         is_too_old
+             ? "The broker's copy ends before the newest one begins, so compare them with `hayward inspect --records`"
+             : "Add a current copy from each such broker",
+         fmt::format("{}", fmt::join(behind, ",")));
+}
+
+// Controllers that have started on empty disks write such a log, and then nobody is asked whether it is the right one.
+void check_has_brokers(const core::Image& image, const std::vector<std::string>& waived, Plan& plan) {
+  if (!image.cluster().brokers().empty()) return;
+  if (!plan.quorum_runs && std::ranges::count(waived, "all") == 0)
+    refuse(
+        "the newest copy has no brokers, so it may be from controllers that have started on empty disks. Use a copy "
+        "from a broker. If the cluster has none, add --without-brokers all");
+  plan.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
 }
 
 void check_silent_brokers(const core::Image& image, const std::vector<Listing>& listings,
@@ -225,16 +248,14 @@ void check_forks(const core::Image& image, const Comparison& comparison, Plan& p
   }
 }
 
-void check_witnesses(const core::Image& image, const std::vector<Listing>& listings,
+void check_witnesses(const core::Image& image, const Comparison& comparison, const std::vector<Listing>& listings,
                      const std::vector<std::string>& waived, Plan& plan) {
   if (!plan.quorum_runs) check_brokers_ahead(waived, plan);
   if (!plan.quorum_runs && listings.empty()) check_damaged_copies(waived, plan);
   check_silent_brokers(image, listings, waived, plan);
   for (const Listing& listing : listings) check_listed_directories(image, listing, waived, plan);
-  warn_if_no_broker_has_followed(plan);
-  warn_of_brokers_behind(plan);
-  if (image.cluster().brokers().empty() && listings.empty())
-    plan.warnings.emplace_back("The newest copy has no brokers. If the cluster had any, do not continue.");
+  if (!plan.quorum_runs) check_brokers_behind(comparison, waived, plan);
+  if (listings.empty()) check_has_brokers(image, waived, plan);
 }
 
 }  // namespace hayward::tools::recovery
