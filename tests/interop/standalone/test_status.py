@@ -130,8 +130,11 @@ def waiting_at_terminal(*arguments):
 
 
 def test_a_wait_ends_with_the_goal_or_at_its_limit(cluster):
-    quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings=PATIENT)
+    quorum = Quorum(cluster, None, ["hayward"] * 3, dynamic=True, settings={**PATIENT, "broker.session.timeout.ms": 6000000})
     where = ("--controller", quorum.bootstrap)
+    empty = run_until(4, "no broker is registered", "status", "--fail-if-unhealthy", *where)
+    assert empty.stdout.startswith("not sure: "), "controllers that have lost their disks look the same"
+    ModelBrokers(quorum.addresses, [1], CLUSTER_ID).start_and_wait().stop()
     assert run("status", "--wait", "1m", *where).stdout.startswith("healthy: ")
     leader = quorum.leader()
     dead = next(node for node in quorum.nodes.values() if node is not leader)
@@ -208,7 +211,9 @@ def test_no_page_waits_in_a_loop_of_the_shell():
 
 
 def test_a_cluster_id_that_is_given_must_be_that_of_the_controller(cluster):
-    where = ("--controller", cluster.hayward().bootstrap)
+    node = cluster.hayward(settings={"broker.session.timeout.ms": 6000000})
+    ModelBrokers([(node.host, node.port)], [1], CLUSTER_ID).start_and_wait().stop()
+    where = ("--controller", node.bootstrap)
     for flags in ([], ["--fail-if-offline"], ["--fail-if-unhealthy"]):
         run_until(0, f"of cluster {CLUSTER_ID}", "status", "--cluster-id", CLUSTER_ID, *flags, *where)
         run_until(4, f"expected the cluster another, found {CLUSTER_ID}", "status", "--cluster-id", "another", *flags, *where)

@@ -19,7 +19,7 @@ mount -t proc proc /proc; mount -t devtmpfs dev /dev; mount -t sysfs sys /sys; i
 test_ring --gtest_filter='*/uring*:CreateUring.*' --gtest_brief=1; echo "exit code $?"
 hayward format -t {CLUSTER_ID} -c /server.properties --standalone
 hayward run -c /server.properties > /log 2>&1 &
-hayward status --wait 60s; echo "exit code $?"
+hayward quorum status --wait 60s; echo "exit code $?"
 hayward load --brokers 20 --observers 5 --rate 100 --duration 3 --quiet; echo "exit code $?"
 head -1 /proc/stat; sleep 5; head -1 /proc/stat
 kill $!; wait $!; echo "exit code $?"

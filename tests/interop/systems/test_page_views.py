@@ -231,7 +231,7 @@ def test_storms_leave_their_cause_and_earlier_events_on_the_page(cluster, browse
 def test_the_advice_brings_the_partitions_back(cluster, browser):
     node, port = single_node(cluster, {})
     browser.open(f"http://127.0.0.1:{port}/#/topics")
-    browser.wait_for("main", "Everything is fine", "There are no topics yet.")
+    browser.wait_for("main", "No broker is registered", "There are no topics yet.")
     brokers = ModelBrokers([(node.host, node.port)], [7], CLUSTER_ID).start_and_wait()
     brokers.stop()
     create(node, "orders")

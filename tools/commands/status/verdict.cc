@@ -42,6 +42,7 @@ std::string blind_spot(const Report& answer) {
   if (values.high_watermark == no_offset || !(values.is_active || answer.is_java()))
     return "the new leader has not committed anything yet";
   if (!hears_majority(values)) return "most voters are late, so the leader may be cut off";
+  if (values.brokers.empty()) return "no broker is registered, so the cluster is new or has lost its metadata";
   for (const core::Report::Broker& broker : values.brokers) {
     if (is_late(broker, values.session_ms)) return fmt::format("the heartbeat of broker {} is late", broker.id.value);
   }

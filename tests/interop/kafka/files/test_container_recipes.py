@@ -16,6 +16,7 @@ from tests.harness.combined import CombinedNode, write_start_script
 from tests.harness.other_systems import run
 from tests.harness.processes import HAYWARD, ROOT, Hayward, free_port, wait_until, write_properties
 from tests.harness.strimzi_guide import MANIFESTS, STEPS
+from tests.harness.single_voter import register_broker
 
 ENGINE = r"""#!/bin/bash
 case "$1 $2" in
@@ -96,13 +97,14 @@ class Container:
 
 @pytest.mark.parametrize("platform", ["compose", "helm", "strimzi"])
 def test_a_dedicated_controller_runs_hayward(cluster: Any, image: pathlib.Path, platform: str) -> None:
-    recipe, node = recipe_of(platform, "dedicated"), cluster.hayward(start=False)
+    recipe, node = recipe_of(platform, "dedicated"), cluster.hayward(start=False, settings={"broker.session.timeout.ms": 6000000})
     container = Container(cluster.folder, image, recipe, node.config)
     checked = container.follow(f"{recipe.steps}check")
     assert checked.returncode == 0 and "This node can switch" in checked.stdout, checked
     write_start_script(node.folder, ["kafka.Kafka"])
     node.command = lambda: ["env", f"JAVA_HOME={container.root}{recipe.java_home}", node.folder / "bin/kafka-server-start.sh", node.config]
     node.start().wait_ready()
+    register_broker((node.host, node.port))
     assert "Hayward" in container.wait_until_healthy(f"{recipe.steps}verify", node.bootstrap)
 
 

@@ -31,6 +31,9 @@ function showBanner() {
   if (!answers) return banner('bad', `This ${status?.watch ? 'command' : 'node'} does not answer`, status && 'The numbers below are old.');
   if (!status) return;
   const {problems, brokers, partitions} = status, causes = offline.data?.causes ?? [];
+  if (problems.length === 0 && brokers.length === 0) {
+    return banner('loading', 'No broker is registered', 'That is normal in a new cluster. If this one had brokers, its controllers have lost their metadata.');
+  }
   if (problems.length === 0) {
     return banner('', 'Everything is fine', `${count(brokers.length, 'broker')}, ${count(partitions.topics, 'topic')}, ${count(partitions.total, 'partition')}` +
       (partitions.reassigning > 0 ? ` (${whole(partitions.reassigning)} being moved)` : ''));
