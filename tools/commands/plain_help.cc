@@ -90,6 +90,16 @@ class PlainFormatter : public CLI::Formatter {
   }
 };
 
+// The name of the first one, without a value, which may be a secret. Empty if there is none.
+std::string unknown_flag(const CLI::App& program) {
+  for (const std::string& argument : program.remaining(true)) {
+    if (argument == "--") break;
+    if (argument.size() < 2 || argument[0] != '-') continue;
+    return argument.substr(0, argument[1] == '-' ? argument.find_first_not_of("-abcdefghijklmnopqrstuvwxyz._", 3) : 2);
+  }
+  return "";
+}
+
 // An error of CLI11 names its option only in its text.
 std::string plain_usage_error(const CLI::App& command, const std::string& error) {
   for (const CLI::Option* option : command.get_options()) {
@@ -127,13 +137,16 @@ std::string expected_value(const CLI::Option& option) {
 }
 
 std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {
+  const std::string flag = unknown_flag(*command);  // the parser may complain of its value instead
   std::string help = "hayward help";
   while (!command->get_subcommands().empty()) {
     command = command->get_subcommands().front();
     help += " " + command->get_name();
   }
   return terminal::format("{}\n`{}` explains the arguments.\n",
-                          without_secrets(plain_usage_error(*command, error.what())), help);
+                          flag.empty() ? without_secrets(plain_usage_error(*command, error.what()))
+                                       : "expected a known flag, found " + flag,
+                          help);
 }
 
 void use_plain_help(CLI::App& app) { app.formatter(std::make_shared<PlainFormatter>()); }

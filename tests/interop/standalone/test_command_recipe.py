@@ -45,6 +45,6 @@ def test_the_recipe_gives_a_command_with_the_usual_flags_and_errors(cluster, tmp
     found = run("leader", "--controller", f"{node.host}:{node.port}")
     assert (found.returncode, found.stdout) == (0, "3000\n"), found
     assert re.search(r"leader +Print the id of the active controller", run("help").stdout)
-    for address, code, text in (("", 2, "--controller: expected host:port"), ("no port", 4, "expected a leader of the quorum")):
+    for address, code, text in (("", 2, "--controller: expected host:port"), ("no port", 4, "expected host:port")):
         failed = run("leader", "--controller", address)
         assert failed.returncode == code and failed.stderr.startswith("hayward: " + text), failed

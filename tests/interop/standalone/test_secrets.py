@@ -241,7 +241,8 @@ def test_kafkas_scripts(sweep):
                                    ["kafka-server-start.sh", sweep.node.config, "--overide", f"ssl.key.password={PASSWORD}"],
                                    ["kafka-server-start.sh", form], ["kafka-storage.sh", "info", "-c", wrong],
                                    ["kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", sweep.node.config, "-s", "-S", form]):
-            assert "[hidden]" in sweep.run(*arguments, program=HAYWARD.with_name(script)), arguments
+            told = sweep.run(*arguments, program=HAYWARD.with_name(script))
+            assert ("found --overide\n" if "--overide" in arguments else "[hidden]") in told, arguments
     sweep.assert_no_leaks()
 
 
@@ -267,7 +268,7 @@ def test_every_flag(sweep):
         operands = ["1" for argument in re.search(r"Usage: .*\[OPTIONS\](.*)", text)[1].split() if "[" not in argument]
         usual = {"--config": sweep.node.config, "--timeout-ms": 1, **({"--cluster-id": CLUSTER_ID} if command == ["format"] else {})}
         switches = [flag for flag in ("--json", "--dry-run", "--skip-voters") if f"  {flag}  " in text]
-        assert "[hidden]" in sweep.run(*command, *operands, "--pasword", PASSWORD, f"--pw={MARK}a", *(
+        assert "found --pw\n" in sweep.run(*command, *operands, f"--pw={MARK}a", "--pasword", PASSWORD, *(
             f"{flag}={value}" for flag, value in usual.items() if flag in flags), **variables)
         for flag in flags:
             # The commands of one family share the code of their flags.

@@ -49,7 +49,10 @@ void print_findings(const check::Findings& findings, const std::string& next) {
     terminal::print("\nIf the switch replaces a container or pod, move the data to a volume first, or it is lost.\n");
   if (findings.exit_code != exit_ok) terminal::print("\nDo not switch yet. Correct the problems, and check again.\n");
   else
-    terminal::print("\nThis node can switch. Stop the node, and start it with Hayward, for example by:\n  {}\n", next);
+    terminal::print(
+        "\nThis node can switch between Java and Hayward. To run Hayward, stop the node, and start it for example "
+        "by:\n  {}\n",
+        next);
 }
 
 void print_findings_as_json(const check::Findings& findings, const std::string& next) {

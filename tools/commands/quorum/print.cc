@@ -83,7 +83,7 @@ std::string node_table(const QuorumView& view) {
   terminal::TableRows rows = {{"node", "state", "behind", "fetched", "can be stopped", "program", "address"}};
   for (const auto* group : {&view.voters, &view.observers}) {
     for (const auto& r : *group) {
-      const char* answer = !is_known_controller(r) ? "ask" : may_stop(view, r).allowed ? "yes" : "NO";
+      const char* answer = !is_known_controller(r) ? "not checked" : may_stop(view, r).allowed ? "yes" : "NO";
       rows.push_back({node_text(r), std::string(name(r.state)), std::to_string(r.lag), ago_text(r.fetched_ago_ms),
                       answer, answer_text(r), or_dash(r.address)});
     }

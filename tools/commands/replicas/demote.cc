@@ -115,7 +115,7 @@ void demote(Session& session, NodeId id) {
     session.insist([&] { session.admin.check_rights({}); });
     session.console.say(fmt::format("Plan for cluster {}: demote broker {}. It hands over {}, and keeps {}.",
                                     cluster.id, id.value, counted(left.movable, "leadership"), left.kept.size()));
-    session.console.say(old_tools_note);
+    if (cluster.has_kafka_3) session.console.say(old_tools_note);
     if (!session.may_change()) return;
     session.insist(
         [&] { session.admin.change_cluster({{Operation::set, core::mark_name(core::demote_mark, id), "true"}}); });
@@ -175,6 +175,10 @@ void restore(Session& session, NodeId id) {
                                     session.advise("cancel")));
   }
   session.console.say(restored_text(broker));
+  if (broker.is_up() && known->draining) {
+    session.console.say(fmt::format("Replicas that have left it do not return. {} gives it its share again.",
+                                    session.advise(fmt::format("fill {}", id.value))));
+  }
 }
 
 }  // namespace hayward::tools::replicas

@@ -230,7 +230,7 @@ std::vector<std::string> plan_lines(const Cluster& cluster, const Goal& goal, co
                     "cordon, which the command tries to set.",
                     brokers_text(marked)));
   }
-  if (std::ranges::any_of(marked, [&](NodeId id) { return !cluster.find(id)->draining; }))
+  if (cluster.has_kafka_3 && std::ranges::any_of(marked, [&](NodeId id) { return !cluster.find(id)->draining; }))
     lines.emplace_back(old_tools_note);
   if (!plan.obstacles.empty()) lines.push_back("Left out, because " + obstacles_text(plan.obstacles, goal) + ".");
   add_warnings(plan, lines);

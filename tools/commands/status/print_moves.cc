@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "engine/base/counted.h"
+#include "engine/core/kafka_3.h"
 #include "engine/core/marks.h"
 #include "tools/commands/status/print.h"
 #include "tools/server/monitor/topics/phrases.h"
@@ -77,7 +78,7 @@ std::vector<std::string> rule_lines(const core::Report& s) {
 // Brokers hide the value of a config that they do not know. Before Kafka 4.0, the tool reads all cluster-wide configs
 // in order to write them back, and gives up at a hidden one.
 std::vector<std::string> old_tool_lines(const core::Report& s) {
-  if (s.own_cluster_configs.empty()) return {};
+  if (s.own_cluster_configs.empty() || !core::is_level_of_kafka_3(s.metadata_version)) return {};
   return {
       "while cluster-wide configs hayward.* exist, kafka-configs 3.9 and older cannot change other cluster-wide "
       "configs",

@@ -15,6 +15,7 @@
 #include "engine/core/metadata_version.h"
 #include "schemas/messages/hayward_status_request.h"
 #include "schemas/runtime/assert.h"
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/lost_metadata.h"
 #include "tools/lib/log_copy/log_report.h"
 
@@ -127,18 +128,18 @@ std::string_view crash_detection_of(const Report& report) {
 std::expected<Report, std::string> StatusReader::choose() {
   const auto notice = announce_search("a controller", options_.servers);
   std::optional<Report> chosen;
-  std::string problems;
+  std::vector<std::string> errors;
   for (const std::string& address : addresses_) {
     auto report = ask_controller(address, options_.timeout_of_one_ms(), options_.security);
     if (!report) {
-      problems += (problems.empty() ? "" : ". ") + report.error();
+      errors.push_back(report.error());
       continue;
     }
     const bool is_active = report->values.is_active;
     if (!chosen || is_active) chosen = std::move(*report);
     if (is_active) break;
   }
-  if (!chosen) return std::unexpected(options_.with_sources(problems));
+  if (!chosen) return std::unexpected(options_.with_sources(join_address_errors(errors)));
   if (const auto found = std::ranges::find(addresses_, chosen->address); found != addresses_.end())
     std::rotate(addresses_.begin(), found, found + 1);
   return std::move(*chosen);

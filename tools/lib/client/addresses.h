@@ -20,4 +20,11 @@ std::optional<std::string> host_in(std::string_view address);
 
 inline bool is_host_and_port(std::string_view address) { return host_in(address).has_value(); }
 
+// The error for an entry that is malformed.
+std::string malformed_address_error(std::string_view address);
+
+// Makes one line of the errors of several addresses. Those that differ only in their address are told once, as in
+// "a:9093, b:9093: expected ...".
+std::string join_address_errors(const std::vector<std::string>& errors);
+
 }  // namespace hayward::tools

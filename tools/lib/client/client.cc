@@ -37,7 +37,7 @@ std::string fault(const std::string& address, const std::string& found) {
 std::expected<Client, ClientError> Client::connect(const std::string& address, int timeout_ms,
                                                    const ClientSecurity& security) {
   const auto host = host_in(address);
-  if (!host) return std::unexpected(ClientError{"expected host:port, found \"" + without_secrets(address) + "\""});
+  if (!host) return std::unexpected(ClientError{malformed_address_error(address)});
   const ClientSecurity current = security.current();
   if (current.login != nullptr) {
     if (const auto objection = current.gate->objection(address, std::chrono::steady_clock::now()))

@@ -105,7 +105,8 @@ class Search {
       if (is_refused() && (leader_refuses_ || (!has_answer && !gives_another_chance())))
         return std::unexpected(ClientError{error_text(), true});
       if (too_old_.size() == candidates_.size()) return std::unexpected(ClientError{error_text(), true});
-      if (std::ranges::none_of(candidates_, is_host_and_port)) break;
+      if (std::ranges::none_of(candidates_, is_host_and_port))
+        return std::unexpected(ClientError{with_problems({}), true});
       if (candidates_.size() == known) std::this_thread::sleep_for(round_pause);  // a new address may be the leader's
     } while (Clock::now() < deadline);
     return std::unexpected(ClientError{error_text()});
@@ -188,9 +189,13 @@ class Search {
     if (!not_authorized_ && !withholding_.empty())
       text = "expected the leader among these addresses, found none (give the addresses of all controllers)";
     if (!not_authorized_ && !too_old_.empty()) text = "the quorum has a release of Kafka that Hayward does not support";
-    // An error is one line, because report_error() escapes line breaks.
-    for (const auto& [address, problem] : problems_) text += ". " + problem.line;
-    return options_.with_sources(text);
+    return with_problems({text});
+  }
+
+  // An error is one line, because report_error() escapes line breaks.
+  std::string with_problems(std::vector<std::string> errors) const {
+    for (const auto& [address, problem] : problems_) errors.push_back(problem.line);
+    return options_.with_sources(join_address_errors(errors));
   }
 
   const LeaderSearchOptions& options_;

@@ -90,7 +90,7 @@ void add_brokers(const core::Report& report, MetricsText& text) {
 
 void add_watch(const core::Report& report, MetricsText& text) {
   text.gauge("hayward_watched_brokers",
-             "Brokers to which this voter keeps a connection, so that it notices their crash at once",
+             "Brokers to which this voter keeps a connection without a proxy, so that it notices their crash at once",
              report.watched_brokers);
   text.gauge("hayward_unwatched_brokers",
              "Unfenced brokers whose crash would not be noticed at once; only on the active controller",

@@ -104,7 +104,8 @@ def test_replicas_moves_and_elects(cluster, old_jvm, kind):
     brokers.wait_for(topic, lambda parts: sum(3 in part["isr"] for part in parts.values()) == 2)
     brokers.stop(3)
     wait_fenced(3)
-    assert "Kafka 3.9 does not list fenced brokers" in replicas("drain 3")
+    told = replicas("drain 3")
+    assert "Kafka 3.9 does not list fenced brokers" in told and "kafka-configs 3.9 and older cannot" in told
     brokers.wait_for(topic, lambda parts: all(sorted(part["isr"]) == [1, 2] for part in parts.values()))
     brokers.stop(1)
     brokers.stop(2)

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "tools/lib/client/addresses.h"
 #include "tools/lib/client/controller_access.h"
 
 namespace hayward::tools::replicas {
@@ -69,7 +70,7 @@ Connection& Connections::any() {
   }
   all_have_failed_ = true;
   errors.resize(std::min(errors.size(), most_errors));
-  const std::string text = fmt::format("{}", fmt::join(errors, ". "));
+  const std::string text = join_address_errors(errors);
   if (refusals > 0 && !has_reached_broker_) throw Stop(exit_unavailable, text);
   throw Unavailable(text);
 }

@@ -75,7 +75,7 @@ Cluster ClusterReader::read(Reading reading) {
   read_cluster_configs(cluster);
   add_unregistered_brokers_and_marks(cluster);
   if (unlisted_.identify(cluster, observers.all, may_alter_, reading)) find_late_brokers(cluster);
-  if (!lists_fenced_) unlisted_.find_fenced(cluster, observers.fetching);
+  if (cluster.has_kafka_3) unlisted_.find_fenced(cluster, observers.fetching);
   const std::set<std::string> unknown = disks_.read(cluster, reading);
   if (reading == Reading::full) topics_.check_for_hidden_topics(unknown);
   return cluster;
@@ -85,8 +85,9 @@ void ClusterReader::read_brokers(Cluster& cluster) {
   messages::DescribeClusterRequest request;
   request.include_cluster_authorized_operations = true;
   Connection& connection = connections_.any();
-  request.include_fenced_brokers = lists_fenced_ = connection.knows(request.api_key, 2);
-  const auto response = connection.ask<messages::DescribeClusterResponse>(request, lists_fenced_ ? 2 : 1);
+  request.include_fenced_brokers = connection.knows(request.api_key, 2);
+  cluster.has_kafka_3 = !request.include_fenced_brokers;
+  const auto response = connection.ask<messages::DescribeClusterResponse>(request, cluster.has_kafka_3 ? 1 : 2);
   check(response.error_code, response.error_message, "Describe on the cluster");
   if (cluster_id_.empty()) cluster_id_ = response.cluster_id;
   if (cluster_id_ != response.cluster_id) {

@@ -148,7 +148,6 @@ class ClusterReader {
   DiskReader disks_;
   std::string cluster_id_, controllers_;
   bool may_alter_ = false;
-  bool lists_fenced_ = true;  // false if the list of brokers comes from Kafka 3.9
   std::map<std::string, TopicConfigs> topic_configs_;
 };
 

@@ -95,6 +95,7 @@ struct Cluster {
   Configs configs{};              // the cluster-wide configs of brokers
   std::vector<Broker> brokers{};  // in the order of their ids; every replica has its broker here
   std::vector<Topic> topics{};    // in the order of their names
+  bool has_kafka_3 = false;       // the broker that has listed the others
 
   const Broker* find(NodeId broker) const;
   const Topic* find(std::string_view topic) const;

@@ -51,6 +51,7 @@ TEST(Cordons, EachCommandEndsSoonAfterTheBrokerShowsItsChange) {
   EXPECT_EQ(model.restore_3(), "");
   EXPECT_FALSE(model.broker(3).is_cordoned());
   EXPECT_TRUE(model.has_said("Broker 3 has no mark and no cordon."));
+  EXPECT_TRUE(model.has_said("`hayward replicas fill 3` gives it its share again."));
   EXPECT_LT(model.clock_s, 3 * model.lag_s);
 }
 

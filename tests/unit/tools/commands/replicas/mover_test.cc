@@ -61,10 +61,16 @@ TEST_F(Moving, ADrainIsThrottledWritesTheClustersConfigsTwiceAndShowsItsProgress
   expect_clean();
   EXPECT_TRUE(
       model.has_said("5 partitions move, with 46.0 MB to copy. At 25.0 MB/s for each broker, this takes about 3 s."));
-  EXPECT_TRUE(model.has_said("kafka-configs 3.9 and older cannot change"));
+  EXPECT_FALSE(model.has_said("kafka-configs 3.9")) << "these brokers are newer";
   EXPECT_TRUE(model.has_said("Moved 5 partitions and copied 46.0 MB."));
   EXPECT_EQ(model.progress.front().bytes_left, 46 * mb);
   EXPECT_TRUE(std::ranges::is_sorted(model.progress, {}, &Progress::bytes_done));
+}
+
+TEST_F(Moving, ADrainAmongBrokersOfKafka3WarnsOfTheirTool) {
+  model.state.has_kafka_3 = true;
+  EXPECT_EQ(model.run(drain_3), "");
+  EXPECT_TRUE(model.has_said("kafka-configs 3.9 and older cannot change"));
 }
 
 TEST_F(Moving, ADryRunAMissingRightAndAnImpossibleGoalChangeNothing) {
