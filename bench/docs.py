@@ -21,28 +21,22 @@ BENCHMARKS: dict[str, Makers] = {"requests": requests.TABLES, "applications": ap
                                  "scale": scale.TABLES, "bad-days": bad_days.TABLES}
 PLOTS: dict[str, Makers] = {"requests": requests.PLOTS, "applications": applications.PLOTS}
 BLOCK = re.compile(r"^(<!-- figures: (\S+) -->\n).*?^(?=<!-- end -->)", re.MULTILINE | re.DOTALL)
-ONE_VOTER, THREE_VOTERS = "1 controller, 1,000 simulated brokers", "3 controllers, 3 real brokers"
 # The title, the conditions, the unit, and where the figure is: the benchmark, the part and its name.
 HEADLINES = (
-    ("Heartbeats per second with a p99 below 5 ms", ONE_VOTER, "", "requests", "curve", "highest_per_s"),
-    ("The p99 at 15,000 heartbeats per second", ONE_VOTER, " ms", "requests", "curve", "15000.p99_ms"),
-    ("A producer's longest wait after a broker is killed", f"{applications.LARGE}, {THREE_VOTERS}", " s", "applications", "crash",
+    ("A producer's longest wait after a broker is killed", "3 controllers, 3 real brokers, 1,500 partitions", " s", "applications", "crash",
      "crash.producer_s"),
-    ("The same in a small cluster", f"{applications.SMALL}, {THREE_VOTERS}", " s", "applications", "small-crash", "crash.producer_s"),
+    ("A change of a config through a broker, with its read", "3 controllers, 1 real broker", " ms", "applications", "changes", "config.ms"),
     ("The next commit after the active controller is killed", "3 controllers, Java not warm", " s", "failover", "kill", "commit_s"),
-    ("A change of a config through a broker, with its read", "3 controllers, 1 real broker, 1 client", " ms", "applications", "changes", "config.ms"),
-    ("5,000 brokers start at once, until all are unfenced", "1 controller that has just started, simulated brokers, mTLS", " s",
-     "scale", "cold-tls", "unfenced_s"),
-    ("A controller's start, until it is active", "1 controller", " s", "scale", "start", "start_s"),
-    ("Memory of an idle controller", "1 controller", " MB", "scale", "start", "resident_mb"))
+    ("A controller's start, until it is active", "1 empty controller", " s", "scale", "start", "start_s"),
+    ("Its memory", "the same, idle", " MB", "scale", "start", "resident_mb"))
 
 
 def headlines(published: Published) -> str:
     def row(title: str, conditions: str, unit: str, benchmark: str, name: str, figure: str) -> list[str]:
         part = published[benchmark][name]
-        medians = [part.median(figure, kind) for kind in ("hayward", "java")]
-        return [title, conditions, *(tables.number(value) + unit if value else "none" for value in medians), tables.samples(part, figure)]
-    return tables.table(["what is measured", "conditions", "Hayward", "Java", "samples"], (row(*each) for each in HEADLINES), 2)
+        ours, java = (part.median(figure, kind) for kind in ("hayward", "java"))
+        return [title, conditions, tables.number(ours) + unit, tables.number(java) + unit, tables.number(java / ours), tables.samples(part, figure)]
+    return tables.table(["what is measured", "conditions", "Hayward", "Java", "ratio", "samples"], (row(*each) for each in HEADLINES), 2)
 
 
 def conditions(published: Published) -> str:
