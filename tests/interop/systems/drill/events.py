@@ -95,7 +95,7 @@ class Events:
         """The steps of the manual for a migration, an upgrade and the way back."""
         for node in self.shuffled(voters):
             if node.is_broker:
-                migration_guide.follow("check-combined", NODE=node.node_id, CONTROLLERS=self.site.controllers,
+                migration_guide.follow("check", NODE=node.node_id, CONTROLLERS=self.site.controllers,
                                        HAYWARD_COMMAND_CONFIG=node.config)
             else:
                 self.site.follow("quorum", "may-stop", node.node_id)
