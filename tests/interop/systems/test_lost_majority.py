@@ -113,7 +113,8 @@ def test_status_finds_two_leaders_that_do_not_know_each_other(cluster):
     wait_until(first.log, lambda: "active controller" in first.log() and b"metadata.version" in log_bytes(first.data), 60)
     kill(first)
     second = cluster.hayward(start=False, format=False, name="second", node_id=3001)
-    hayward("recover", "-c", second.config, "--standalone", "--from", first.data, "--accept-torn-end", "--yes", check=True)
+    hayward("recover", "-c", second.config, "--standalone", "--from", first.data, "--accept-torn-end", "--yes",
+            "--without-brokers", "all", check=True)
     for node in (first, second):
         node.start().wait_ready()
     wait_for_alarm("expected one leader", f"{first.bootstrap},{second.bootstrap}")
