@@ -243,7 +243,7 @@ def test_the_backup_of_the_compose_file_restores_a_controller_while_it_runs(load
         wait_until("the port is closed", lambda: not listening(port))
         environment = [argument for variable in variables(port, settings) for argument in ("-e", variable)]
         podman(*RUN[1:], "--rm", "-v", f"{name}:/copy:ro", *environment, loaded,
-               "hayward", "recover", "--container", "--from", "/copy/backup", "--yes")
+               "hayward", "recover", "--container", "--from", "/copy/backup", "--without-brokers", "all", "--yes")
         stop(name)
     finally:
         remove(name, name)

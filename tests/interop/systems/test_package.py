@@ -81,7 +81,7 @@ if systemctl start hayward; then exit 1; fi
 grep "mount its disk" /var/log/hayward.log
 test -z "$(ls /var/lib/hayward)"
 chown hayward /var/lib/hayward
-runuser -u hayward -- hayward recover -c /etc/hayward/server.properties --from /var/lib/hayward-backup --yes
+runuser -u hayward -- hayward recover -c /etc/hayward/server.properties --from /var/lib/hayward-backup --without-brokers all --yes
 test "$(grep cluster.id /var/lib/hayward/meta.properties)" = "$id"
 systemctl is-active hayward-backup
 umount /var/lib/hayward

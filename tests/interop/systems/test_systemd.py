@@ -230,7 +230,7 @@ def test_the_backup_service_can_restore_the_controller(machine):
     assert "hayward_backup_lag_seconds" in machine.run("curl -f http://127.0.0.1:9405/metrics")
     cluster_id = machine.run(CLUSTER_ID)
     machine.run("systemctl stop hayward; rm -r /var/lib/hayward/*")
-    machine.run("sudo -u hayward hayward recover -c /etc/hayward/server.properties --from /var/lib/hayward-backup --yes")
+    machine.run("sudo -u hayward hayward recover -c /etc/hayward/server.properties --from /var/lib/hayward-backup --without-brokers all --yes")
     machine.run("systemctl start hayward")
     serving_pid(machine)
     assert machine.run(CLUSTER_ID) == cluster_id and machine.show("hayward-backup", "ActiveState") == "active"

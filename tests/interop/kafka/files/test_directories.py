@@ -173,7 +173,7 @@ def test_a_container_finds_what_recover_has_put_on_a_new_volume(tmp_path):
     shutil.copytree(container.volume, container.mounted.parent / "copy")
     shutil.rmtree(container.volume)
     container.volume.mkdir()
-    container.execute("recover", "--container", "--from", "/mnt/shared/copy", "--yes")
+    container.execute("recover", "--container", "--from", "/mnt/shared/copy", "--without-brokers", "all", "--yes")
     container.replace()
     assert "has been formatted" not in container.run()
 

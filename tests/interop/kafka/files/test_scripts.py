@@ -44,7 +44,8 @@ def test_the_commands_for_directories_need_no_secret(cluster, launcher, tmp_path
         **dict.fromkeys(secrets, f"${{file:{tmp_path}/missing:secret}}")})
     formatting = ("format", "-t", CLUSTER_ID, "--standalone", "--ignore-formatted")
     storage_tools = ([launcher / "bin/kafka-storage.sh"], [launcher / "bin/java", "kafka.tools.StorageTool"])
-    for arguments in (*([*tool, *verb] for tool in storage_tools for verb in (formatting, ["info"])), [HAYWARD, "recover", "--dry-run"]):
+    for arguments in (*([*tool, *verb] for tool in storage_tools for verb in (formatting, ["info"])),
+                      [HAYWARD, "recover", "--dry-run", "--without-brokers", "all"]):
         done = run(*arguments, "-c", node.config, KAFKA_OPTS=f"@{tmp_path}/missing")
         assert done.returncode == 0, done
     assert run(HAYWARD, "run", "-c", node.config).returncode == 2
