@@ -17,7 +17,8 @@ def test_an_error_is_one_line_and_one_object_of_json(command, tmp_path):
         assert (done.returncode, answer["done"], done.stderr.splitlines()[-1]) == (code, False, f"hayward: {answer['error']}"), done
 
 
-@pytest.mark.parametrize("command", ["status --controller", "quorum status --controller", "history --controller", "replicas status --bootstrap-server"])
+@pytest.mark.parametrize("command", ["status --controller", "quorum status --controller", "history --controller",
+                                     "replicas status --bootstrap-server"])
 def test_an_error_that_several_addresses_have_is_told_once(command):
     closed = sorted(f"127.0.0.1:{free_port()}" for _ in range(3))
     error = run(*command.split(), ",".join(closed), "--timeout-ms", 100).stderr.splitlines()[-1]
