@@ -175,7 +175,7 @@ void restore(Session& session, NodeId id) {
                                     session.advise("cancel")));
   }
   session.console.say(restored_text(broker));
-  if (broker.is_up() && known->draining) {
+  if (known != nullptr && known->draining && broker.is_up()) {
     session.console.say(fmt::format("Replicas that have left it do not return. {} gives it its share again.",
                                     session.advise(fmt::format("fill {}", id.value))));
   }
