@@ -87,7 +87,7 @@ def test_the_guide_with_two_brokers(cluster, jvm, tmp_path):
     follow("rules")
     told = subprocess.check_output([HAYWARD, *shlex.split(STEPS["status"].replace("$CONTROLLERS", controller.bootstrap))[1:]], text=True)
     assert re.search("^rules: .*\n.*\n", GUIDE, re.M)[0] in told and "name.pattern=[a-z][a-z0-9.-]* (cluster)" in told
-    assert OLD_TOOL_ERROR in told and "WARNING" not in told
+    assert OLD_TOOL_ERROR not in told and "WARNING" not in told
     assert "would have the replication factor 1" in run("topics --create --topic single")
     assert "would have the replication factor 1" in run("topics --create --topic single --replica-assignment 2")
     assert "would have 101 partitions" in run("topics --create --topic wide --partitions 101 --replication-factor 2")
@@ -168,12 +168,12 @@ def test_each_advice_of_the_manual_helps_with_kafka_configs_3_9(cluster):
     assert "Completed" in for_all("4.0.2", "--add-config", "log.retention.ms=100000003")
     assert "Completed" in for_all("3.9.1", "--add-config", f"log.retention.ms=100000004,{own}")
     told = hayward(controller, "status").stdout
-    assert OLD_TOOL_ERROR in told and "protected=orders,payments (cluster)" in told and "broker 7 (not registered) is draining" in told
+    assert "protected=orders,payments (cluster)" in told and "broker 7 (not registered) is draining" in told
     assert "Completed" in for_all("3.9.1", "--delete-config", "hayward.topics.protected,hayward.drain.7")
     wait_for_broker(set())
     assert "Completed" in for_all("3.9.1", "--add-config", "log.retention.ms=100000005")
     told = hayward(controller, "status").stdout
-    assert OLD_TOOL_ERROR not in told and "max.partitions=100 (file)" in told
+    assert "(cluster)" not in told and "max.partitions=100 (file)" in told
 
 
 @pytest.mark.slow
