@@ -7,6 +7,12 @@ endif()
 # ccache needs these to accept precompiled headers, also one that was written a moment ago.
 set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime)
 
+# ccache knows a compiler only by its name. Under one such as c++, it would make the precompiled headers anew in each clone, and then
+# all files that use them.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  list(APPEND ccache_settings CCACHE_COMPILERTYPE=gcc)
+endif()
+
 # A clone in another folder finds the same entries only if no path of the clone reaches a hash or an object file. Debuggers need
 # these paths, so the other build types keep them. The grouped files include their parts by absolute paths, which ccache can only
 # remove from the preprocessor's output. So its depend mode must stay off.

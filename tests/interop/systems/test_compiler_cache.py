@@ -51,6 +51,13 @@ def test_another_clone_uses_the_cache_and_still_notices_a_change(tmp_path, compi
     assert build_and_run(second) == ("main.cc new", True)
 
 
+def test_another_clone_uses_the_cache_if_a_script_calls_the_compiler(tmp_path):
+    script = tmp_path / "c++"
+    script.write_text('#!/bin/sh\nexec g++ "$@"\n')
+    script.chmod(0o755)
+    assert [build_and_run(make_clone(tmp_path / name, script))[1] for name in ("first", "second")] == [True, False]
+
+
 def test_a_clone_with_a_space_in_its_path_notices_a_change(tmp_path):
     first, second = make_clone(tmp_path / "first clone", "g++"), make_clone(tmp_path / "second clone", "g++")
     assert build_and_run(first)[0] == build_and_run(second)[0] == "main.cc old"
