@@ -69,10 +69,11 @@ void hide_refused_arguments(const CLI::App& command, const std::vector<std::stri
   bool may_be_secret = false;
   for (const std::string& argument : arguments) {
     if (argument.size() > 1 && argument[0] == '-' && !argument.starts_with("---")) {
-      const std::string flag = flag_name(argument);
+      const std::size_t end = argument.find_first_not_of("-abcdefghijklmnopqrstuvwxyz._", argument[1] == '-' ? 3 : 2);
+      const std::string flag = argument.substr(0, end);
       may_be_secret = command.get_option_no_throw(flag) == nullptr;
-      if (may_be_secret && flag != argument && (argument[1] == '-' || is_letter(argument[1])))
-        texts.add(argument, flag + (argument[flag.size()] == '=' ? "=" : "") + std::string(hidden_text));
+      if (may_be_secret && end != std::string::npos && (argument[1] == '-' || is_letter(argument[1])))
+        texts.add(argument, flag + (argument[end] == '=' ? "=" : "") + std::string(hidden_text));
     } else if (may_be_secret) {
       texts.add(argument, hidden_text);
     } else {

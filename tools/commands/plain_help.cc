@@ -90,11 +90,12 @@ class PlainFormatter : public CLI::Formatter {
   }
 };
 
-// The name of the first one. Empty if there is none.
+// The name of the first one, without a value, which may be a secret. Empty if there is none.
 std::string unknown_flag(const CLI::App& program) {
   for (const std::string& argument : program.remaining(true)) {
     if (argument == "--") break;
-    if (argument.size() > 1 && argument[0] == '-') return flag_name(argument);
+    if (argument.size() < 2 || argument[0] != '-') continue;
+    return argument.substr(0, argument[1] == '-' ? argument.find_first_not_of("-abcdefghijklmnopqrstuvwxyz._", 3) : 2);
   }
   return "";
 }
@@ -133,10 +134,6 @@ std::string expected_value(const CLI::Option& option) {
   const std::string allowed = allowed_values(option);
   if (!takes_number(option)) return allowed.empty() ? "a value" : allowed;
   return (base_type(option) == "FLOAT" ? "a number" : "a whole number") + (allowed.empty() ? "" : " " + allowed);
-}
-
-std::string flag_name(const std::string& argument) {
-  return argument.substr(0, argument[1] == '-' ? argument.find_first_not_of("-abcdefghijklmnopqrstuvwxyz._", 3) : 2);
 }
 
 std::string usage_error_text(const CLI::App* command, const CLI::Error& error) {

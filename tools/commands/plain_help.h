@@ -9,9 +9,6 @@ namespace hayward::tools {
 // Replaces CLI::FailureMessage::simple().
 std::string usage_error_text(const CLI::App* command, const CLI::Error& error);
 
-// The part of an argument that is safe to show: "--name" of "--name=value", and "-n" of "-nvalue".
-std::string flag_name(const std::string& argument);
-
 // A command inherits this when it is added, so call it before the first one.
 void use_plain_help(CLI::App& app);
 

@@ -246,6 +246,11 @@ def test_kafkas_scripts(sweep):
     sweep.assert_no_leaks()
 
 
+def test_an_unknown_flag_with_one_dash_that_begins_like_a_known_one(sweep):
+    assert "[hidden]" in sweep.run("format", "-c", sweep.node.config, "-token", MARK)
+    sweep.assert_no_leaks()
+
+
 def test_options_of_the_jvm(sweep):
     del sweep.node.settings["ssl.truststore.location"]
     trust = f"-Djavax.net.ssl.trustStore={sweep.store}"  # the public authorities would take long to load
